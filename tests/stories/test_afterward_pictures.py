@@ -126,7 +126,7 @@ def test_keyboard_and_screen_reader_reach_the_failover_of_each_node(user_in) -> 
     user.turns_on("Generalize the guest (Sysprep)")
     user.turns_on("Start it afterward")
     dialog.form.count.value = 5
-    user.until(lambda: dialog.answer.brief.code == "ends-failover")
+    user.until(lambda: "ends-failover" in [answer.code for answer in dialog.answer.brief.afterward if answer.warns])
     item = dialog.banner.afterward.items[RowTopic.FAILOVER]
     stops = []
     for _ in range(40):

@@ -100,7 +100,7 @@ def test_migration_that_waits_for_memory_is_drawn_after_the_one_that_frees_it(qt
     assert "the end of a lane's bar" in compared(user, dialog)
     assert [request.vm for request in dialog.job.draft.second_round] == [0]
 
-    dialog.several_vms.overview.picture.vm_opened.emit(0)
+    dialog.several_vms.table.opened.emit(0)
 
     assert "an end of the setup or the blackout" in compared(user, dialog)
     assert dialog.graphs.memory.shown_span[1] >= dialog.graphs.memory.drawing.bands[-1].end_seconds
@@ -145,7 +145,7 @@ def test_several_disks_get_their_rows_and_their_space(qtbot, furnished) -> None:
     dialog = user.sees(JobDialog)
     dialog.form["disk kind"].value = DiskKind.FIXED
     dialog.form["disk size"].value = 2000 * GIB
-    assert "the room beside a refusal" in compared(user, dialog)
+    assert compared(user, dialog) >= {"whether a block overhangs", "the gray part of a volume"}
     dialog.form["disk size"].value = 70 * GIB
     assert compared(user, dialog) >= {"the phases", "the time of a row", "the place of a row"}
 
@@ -160,7 +160,7 @@ def test_dynamic_memory_draws_its_limits_and_its_samples(qtbot, furnished) -> No
 
     limits = {"the limit 'Minimum'", "the limit 'Maximum'"}
     assert compared(user, dialog) >= {*limits, "the line 'Assigned'", "the line 'Demand'", "the guest's demand"}
-    assert "the node's stack" in compared(user, dialog)
+    assert compared(user, dialog) >= {"a VM's block", "the gray part of a node"}
 
 
 @pytest.mark.parametrize("entry", ["Add disk...", "Import with new ID..."])

@@ -1,5 +1,7 @@
 """Jobs for several VMs in a lab with little room. The law on drawings compares the lines of each dialog meanwhile."""
 
+import dataclasses
+
 import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QScrollBar
@@ -50,6 +52,64 @@ def test_vms_that_are_left_out_count_as_slowed_in_card_and_graph(qtbot, furnishe
     assert dialog.graph.chart.accessibleName().startswith(f"Disk latency of {others} other VMs")
 
 
+def test_nodes_show_who_is_left_out_and_follow_a_drag_and_a_cancel(qtbot, furnished) -> None:
+    user = Newcomer(qtbot, furnished(tight_record()))
+    vms = sorted((vm for vm in user.cluster.vms.values() if vm.owner == 0), key=lambda vm: -vm.assigned_bytes)
+    dialog = _open(user, "vm.live-migrate-ask", *(vm.name for vm in vms[:5]))
+    job, table, room = dialog.job, dialog.several_vms.table, dialog.several_vms.room
+    dialog.resize(1130, 680)
+    assert restless_widgets(dialog) == []
+    left_out = [row.name for row in table.rows() if row.reason]
+    assert left_out and left_out == [row.name for row in table.rows()[: len(left_out)]]
+    assert dialog.answer.brief.sentence.startswith(f"{len(job.draft.requests)} VMs move, and ")
+    assert dialog.answer.brief.outcome == "Clients won't notice."
+    assert room.isVisible() and any(bar.excess_bytes for bar in room.picture.bars)
+    assert not [bar for bar in dialog.findChildren(QScrollBar) if bar.isVisible() and bar.maximum()]
+    assert dialog.form_area.isAncestorOf(dialog.answer.details)
+
+    dialog.several_vms.overview.chart_button.click()
+    assert not room.isVisible(), "A view that the user has chosen stays."
+    dialog.several_vms.overview.picture_button.click()
+
+    order = list(table.model.keys)
+    request = job.draft.requests[0]
+    room.picture.pointed.emit([request.vm])
+    assert table.view.marked_keys == [request.vm]
+    room.picture.dropped.emit(request.vm, 3 - request.to)
+    _settle(user, dialog)
+    assert job.draft.plans[request.vm].request.to == 3 - request.to
+    assert list(table.model.keys) == order
+
+    *others, last = job.draft.requests
+    job.send()
+    user.until(lambda: job.why_not_cancel_vm(last.vm) == "")
+    job.cancel_vm(last.vm)
+    user.until(lambda: job.canceled_rows)
+    assert not any(answer.warns for answer in dialog.brief().afterward)
+    user.skips_to_end_of(dialog)
+    dialog.redraw()
+    assert [command.request for command in job.sent_commands] == others
+    assert len(dialog.result_caption().settings) == len(others)
+    assert not any(bar.excess_bytes for bar in room.picture.bars)
+
+
+def test_cure_of_one_disk_is_in_its_row_and_best_for_each_offers_what_it_leaves_out(qtbot, furnished) -> None:
+    user = Newcomer(qtbot, furnished(tight_record()))
+    dialog = _open(user, "vm.add-disk", *_APPS)
+    assert dialog.remedy_for(dialog.brief()) is None, "It would move the disks of all VMs."
+    assert dialog.stage.room.isVisible()
+
+    choices = dialog.job.draft.choices.spread()
+    dialog.form.show_choices(dataclasses.replace(choices, kind=DiskKind.FIXED, size_bytes=85 * GIB))
+    _settle(user, dialog, lambda: dialog.job.draft.offered)
+    count = len(dialog.job.draft.requests)
+    cure = next(row.cure for row in dialog.table.rows() if row.reason)
+    assert cure.label.endswith(" anyway")
+    cure.apply()
+    _settle(user, dialog)
+    assert len(dialog.job.draft.requests) == count + 1
+
+
 def test_typing_a_size_keeps_the_volume(qtbot, furnished) -> None:
     user = Newcomer(qtbot, furnished(tight_record()))
     dialog = _open(user, "vm.add-disk", "FILE0002")
@@ -72,10 +132,10 @@ def test_several_copies_have_one_share_of_their_volume(qtbot, furnished) -> None
     _settle(user, dialog, lambda: len(dialog.job.draft.plan.rows) == 9)
     count = len(dialog.job.draft.requests)
     rows = dialog.graphs.rows.table.rows()
-    assert [bool(row.reason) for row in rows] == [False] * count + [True] * (9 - count)
-    assert rows[-1].reason.startswith(f"It needs {rows[-1].cells[0].text}. ")
-    assert any(row.name in rows[-1].reason for row in rows[:count])
-    assert f"Import {count} VMs" in dialog.buttons.main.text()
+    assert [bool(row.reason) for row in rows] == [True] * (9 - count) + [False] * count
+    assert rows[0].reason.startswith(f"It needs {rows[0].cells[0].text}. ")
+    assert any(row.name in rows[0].reason for row in rows[-count:])
+    assert f"Import {count} of 9" in dialog.buttons.main.text()
     assert "left out" in dialog.brief().text
 
 
@@ -85,7 +145,7 @@ def test_move_without_room_says_so_in_the_rows_and_moves_what_fits(qtbot, furnis
     left_out = [row for row in dialog.table.rows() if row.rating is Rating.WARNING and row.reason]
 
     assert len(left_out) == len(dialog.job.draft.partial_refusals) > 0
-    assert {row.cure.label for row in left_out} == {"Extend..."}
+    assert {row.cure.label for row in left_out} == {"Extend...", "Use Volume2 anyway"}
     assert "left out" in dialog.brief().text
     assert dialog.brief().rating is Rating.WARNING
     assert not dialog.form._chooser.isVisible(), "No volume has room for all, so none is preselected."
@@ -116,9 +176,10 @@ def test_the_one_vm_that_fits_is_named(qtbot, furnished) -> None:
     _settle(user, dialog, lambda: dialog.job.draft.partial_refusals)
     assert "Only APP6 moves to Files" in dialog.brief().text
 
-    dialog.table.rows()[1].cure.apply()
+    assert dialog.table.rows()[0].target == "Files", "It keeps the target that the user has chosen."
+    dialog.table.rows()[0].cure.apply()
     _settle(user, dialog, lambda: len(dialog.job.draft.requests) == 2)
-    assert [row.target for row in dialog.table.rows()] == ["Files", "Servers"], "The cure only changes its own row."
+    assert [row.target for row in dialog.table.rows()] == ["Servers", "Files"], "Only its own row changes, in place."
 
 
 def test_card_counts_the_short_vms_also_without_a_restart(qtbot, furnished) -> None:
@@ -143,10 +204,10 @@ def test_memory_that_no_placement_has_gets_no_migration_as_a_cure(qtbot, furnish
     dialog = _open(user, "vm.memory", *_APPS)
     dialog.form.maximum.value = 16 * GIB
     dialog.form.startup.value = 14 * GIB
-    _settle(user, dialog, dialog.refusal.isVisible)
+    _settle(user, dialog, lambda: dialog.job.draft.obstacle)
 
     assert [cure.label.split()[0] for cure in dialog.refusal.cures] == ["Use"]
-    assert all(candidate.missing_bytes > 0 for candidate in dialog.refusal.bars.candidates)
+    assert all(bar.excess_bytes for bar in dialog.stage.room.picture.bars)
 
 
 def test_each_vm_has_a_row_and_is_only_down_in_its_turn(qtbot, furnished) -> None:
@@ -159,14 +220,15 @@ def test_each_vm_has_a_row_and_is_only_down_in_its_turn(qtbot, furnished) -> Non
     before = dialog.brief()
     assert before.sentence == "SQL01 will restart with too little memory"
     assert "each down for about 1 min" in before.outcome.replace("\N{NO-BREAK SPACE}", " ")
-    assert [row.name for row in dialog.rows.table.rows()] == ["RDS01", "RDS02", "RDS03", "SQL01"]
+    assert [row.name for row in dialog.rows.table.rows()] == ["SQL01", "RDS01", "RDS02", "RDS03"]
     assert not [bar for bar in dialog.findChildren(QScrollBar) if bar.isVisible() and bar.maximum()]
 
     table = dialog.rows.table
-    table.view.setCurrentIndex(table.model.index(1, 0))
+    table.view.setCurrentIndex(table.model.index(2, 0))
+    dialog.stage.graph_button.click()
     _settle(user, dialog)
     (band,) = dialog.graphs.chart.drawing.bands
-    (earlier,), (own,) = (row.stretches for row in table.rows()[:2])
+    (earlier,), (own,) = (row.stretches for row in table.rows()[1:3])
     assert (band.start_seconds, band.end_seconds) == pytest.approx((own.start_ns / 1e9, own.end_ns / 1e9))
     assert band.start_seconds == pytest.approx(earlier.end_ns / 1e9)
     assert (dialog.brief().sentence, dialog.brief().figures) == (before.sentence, before.figures)

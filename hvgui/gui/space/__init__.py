@@ -1,5 +1,5 @@
-"""The space on volumes, for all pages and dialogs that store files: a bar and a chooser.
+"""The space on volumes and the memory of nodes, for all pages and dialogs: bars, and a chooser.
 
-Begin with `space_bar.py`, which draws the parts from `space_parts.py`. Dialogs select a volume with
-`volume_chooser.py`.
+`space_bar.py` draws what takes one volume, from `space_parts.py`. `room_picture.py` draws what a job fits where, from
+`room.py`. Dialogs select a volume with `volume_chooser.py`.
 """

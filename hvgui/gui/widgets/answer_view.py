@@ -26,6 +26,7 @@ _MAX_LINES_IN_FORM = 18
 _MIN_REMARKS_LINES = 3
 """So much stays for the remarks where the picture lacks room too."""
 _MIN_DETAILS_LINES = 4
+_LENT_SPACING = 6
 
 
 class FittedArea(ScrollArea):
@@ -203,6 +204,8 @@ class AnswerView(QWidget):
         self._picture = picture
         self._min_picture_height: Callable[[], int] | None = None
         self._min_remarks_count = 0
+        self._lent_room: QSize | None = None
+        """The room of the remarks and the links while they are in another column."""
         self.banner = MessageBanner(self, name)
         self.outcome = self.banner.outcome
         self.remarks = RemarkList("", f"{name} findings")
@@ -229,10 +232,23 @@ class AnswerView(QWidget):
         column.addWidget(self._remarks_area)
         column.addWidget(self.details)
 
+    def lend_remarks_to(self, column: QBoxLayout | None, room: QSize) -> None:
+        """Put the remarks and the links into another column, which has so much room. With None, take them back."""
+        if (column is None) != (self._lent_room is None):
+            for part in (self._remarks_area, self.details):
+                is_hidden = part is self._remarks_area and not self._rows
+                (self.column if column is None else column).addWidget(part)
+                part.setHidden(is_hidden)
+            self._remarks_area.max_lines = self.details.max_lines = MAX_LINES if column is None else _MAX_LINES_IN_FORM
+        self._lent_room = None if column is None else room
+        self._limit_details()
+        self._limit_remarks()
+
     def parts_below_band(self) -> list[QWidget]:
         """Return what is shown between the band and the remarks. For a picture that scrolls, that is all of it."""
         children = self.findChildren(QWidget, options=Qt.FindChildOption.FindDirectChildrenOnly)
-        places = range(self.column.indexOf(self.banner) + 1, self.column.indexOf(self._remarks_area))
+        end = self.column.indexOf(self._remarks_area) if self._lent_room is None else self.column.count()
+        places = range(self.column.indexOf(self.banner) + 1, end)
         parts = [child for child in children if self.column.indexOf(child) in places and not child.isHidden()]
         parts.sort(key=self.column.indexOf)
         return [(part.widget() or part) if isinstance(part, ScrollArea) else part for part in parts]
@@ -260,6 +276,9 @@ class AnswerView(QWidget):
     def _limit_details(self) -> None:
         """Let Details scroll before the picture does, because that would cut off the axis of its graph."""
         picture = self._picture
+        if self._lent_room is not None:
+            self.details.limit_to(self._lent_room.height() // 2)
+            return
         if not isinstance(picture, ScrollArea) or self.details.parentWidget() is not self:
             return
         contents = picture.widget()
@@ -277,6 +296,13 @@ class AnswerView(QWidget):
             self._picture.verticalScrollBar().setValue(maximum)
 
     def _limit_remarks(self) -> None:
+        if self._lent_room is not None:
+            links_height = self.details.row.sizeHint().height() + self.details.open_height + 2 * _LENT_SPACING
+            height = max(0, self._lent_room.height() - links_height)
+            self.remarks.fit_into(QSize(self._lent_room.width(), height), 0)
+            self._remarks_area.max_height = height
+            self._remarks_area.fit()
+            return
         if self._picture is None or self._min_picture_height is None:
             return
         area = self._remarks_area

@@ -10,13 +10,16 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.afterward import StandingQuestion
 from hvgui.cluster.results.brief import Brief, Detail, Remark
+from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.values.ids import NodeId
 from hvgui.lab.forecasts.answers.finding_remarks import faults_among
 from hvgui.lab.forecasts.answers.left_out import RefusedPart
+from hvgui.requests.checks.storage.joint_space import SPACE_CODES, is_on_space, warnings_on_space
 from hvgui.requests.conditions.checked import check_conditions, checked_detail, fix_for, fix_of_health
 from hvgui.requests.conditions.condition import Fix
-from hvgui.requests.core.lack_of_room import LackOfRoom, LackOfSpace
-from hvgui.requests.core.problems import Problem, blockers, is_refused, is_unknown, why_not_simulated
+from hvgui.requests.core.lack_of_room import LackOfRoom
+from hvgui.requests.core.problems import Problem, blockers, is_refused, is_unknown, warning, why_not_simulated
 from hvgui.requests.core.request import Request, vm_name
 from hvgui.requests.core.request_in_lab import Copyable, requests_in_lab
 from hvgui.requests.findings.unknowns import (
@@ -101,6 +104,11 @@ class Draft:
         refused = ((request, refusals[0]) for request, problems in self.checks if (refusals := blockers(problems)))
         return [(request, refusal) for request, refusal in refused if refusal.code not in ALREADY_SO_CODES]
 
+    @property
+    def lacks_room(self) -> bool:
+        """Whether something that was selected is refused for lack of memory or space."""
+        return any(isinstance(refusal, LackOfRoom) for _, refusal in self.partial_refusals)
+
     @cached_property
     def warnings(self) -> tuple[Problem, ...]:
         """The problems of the checks that refuse nothing."""
@@ -141,10 +149,10 @@ class Draft:
         """Return the refusal of one request with the figures of the whole draft, if the form knows those."""
         return refusal
 
-    def needed_bytes_in(self, place: StoragePlace, lack: LackOfSpace) -> int:
-        """Return what the draft would need in another place than the one that refuses it."""
+    def fix_for_target(self, place: NodeId | StoragePlace) -> Fix | None:
+        """Return what gives the only row of a draft another target. None: the form doesn't choose such a one."""
         del place
-        return lack.needed_bytes
+        return None
 
     def commands(self, cluster: Cluster) -> Copyable:
         """Return what Copy PowerShell copies, also after the job has changed the cluster."""
@@ -152,12 +160,17 @@ class Draft:
             return ()
         return requests_in_lab(self.requests, cluster)
 
-    def what_was_checked(self, cluster: Cluster) -> Detail:
-        """Return the link that lists the job's conditions, each with its worst state."""
+    def what_was_checked(self, cluster: Cluster, judged: Harm | None = None) -> Detail:
+        """Return the link that lists the job's conditions, each with its worst state.
+
+        `judged`: the harm of the job's trial, whose warnings on space count all rows.
+        """
         troubled_first = sorted(self.checks, key=lambda check: not check.problems)
+        of_all = _space_of_all(self.warnings, judged) if len(self.requests) > 1 else {}
         conditions = []
         for request, problems in troubled_first[:_MAX_LISTED_CHECKS]:
-            conditions += check_conditions(cluster, request, problems)
+            own = [problem for problem in problems if not (of_all and is_on_space(problem))]
+            conditions += check_conditions(cluster, request, (*own, *of_all.values()))
         detail = checked_detail(conditions)
         if len(self.checks) <= _MAX_LISTED_CHECKS:
             return detail
@@ -214,6 +227,17 @@ class Draft:
                 if problem.code == brief.code and (fix := fix_of_health(cluster, request, problem, report)):
                     return fix
         return None
+
+
+def _space_of_all(warnings: Sequence[Problem], judged: Harm | None) -> dict[tuple[str, str], Problem]:
+    """Return the warnings on space with the sums of the whole job, the gravest first."""
+    if judged is None:
+        return warnings_on_space(warnings)
+    critical = {answer.subject for answer in judged.afterward if answer.is_critical_at_once}
+    of_trial = [remark for remark in judged.caveats if remark.code in SPACE_CODES]
+    of_trial.sort(key=lambda remark: (-remark.rating.rank, remark.subject not in critical))
+    as_problems = [warning(remark.code, remark.text, subject=remark.subject) for remark in of_trial]
+    return warnings_on_space(as_problems)
 
 
 def _has_its_objects(cluster: Cluster, request: Request) -> bool:

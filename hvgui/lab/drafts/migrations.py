@@ -9,7 +9,8 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.afterward import StandingQuestion
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.lab.drafts.draft import MAX_OTHER_NODES, Alternative, Draft, Ladder, ProblemsByItem
 from hvgui.lab.forecasts.answers.left_out import RefusedPart
 from hvgui.requests.balancing.host_rating import HostRatings
@@ -17,7 +18,7 @@ from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.placing.migration_bookings import Migration
 from hvgui.requests.placing.migration_planning import planning
-from hvgui.requests.placing.migrations import MigrationChoices, PlannedMigration
+from hvgui.requests.placing.migrations import MigrationChoices, PlannedMigration, request_for
 
 _MAX_CHECKED_FOR_CURE = 64
 _MAX_CHECKED_AGAIN = 20
@@ -74,6 +75,15 @@ class MigrateDraft(Draft):
         """A VM that no node can host has no request, and so no check."""
         staying = (plan for plan in self.troubled_plans if plan.is_blocked and not plan.is_there)
         return [(plan.request or plan.vm, refusal) for plan in staying for refusal in blockers(plan.problems)[:1]]
+
+    @property
+    def lacks_room(self) -> bool:
+        return any(plan.is_blocked and plan.lacks_memory for plan in self.troubled_plans)
+
+    def fix_for_target(self, place: NodeId | StoragePlace) -> Fix | None:
+        if isinstance(place, StoragePlace) or self.choices is None or len(self.choices.vms) > 1:
+            return None
+        return Fix("", instead=request_for(self.choices, self.choices.vms[0], place))
 
     def is_blocked(self, vm: VmId) -> bool:
         """Return whether a VM was checked and can't migrate."""

@@ -11,6 +11,7 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import NO_ADDED_DISKS, AddedDisks
 from hvgui.cluster.results.afterward import StandingQuestion
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import plural
 from hvgui.lab.drafts.draft import Alternative, CheckedRequest, Draft, Ladder, solve_first
 from hvgui.requests.checks.disks.disk_plan import NewDisk
@@ -35,6 +36,12 @@ class AddDiskDraft(Draft):
             if isinstance(request, AddDisks) and request.vm in cluster.vms:
                 yield from _other_ways_to_add(cluster, request, self.added)
 
+    def fix_for_target(self, place: NodeId | StoragePlace) -> Fix | None:
+        request = next(iter(self.wanted), None)
+        if not isinstance(place, StoragePlace) or not isinstance(request, AddDisks):
+            return None
+        return Fix("", instead=_on_volume(request, place))
+
     def ways_to_fit(self, cluster: Cluster, lack: LackOfRoom) -> Iterator[Fix]:
         del lack
         for request in self.wanted:
@@ -49,6 +56,12 @@ class AddDiskDraft(Draft):
                 yield from ([alternative] for alternative in _other_volumes(cluster, request, self.added))
 
 
+def _on_volume(request: AddDisks, place: StoragePlace) -> AddDisks:
+    changes = {"volume": place.volume, "lun": None, "local_node": None, "folder": ""}
+    disks = tuple(replace(disk, **changes) if isinstance(disk, NewDisk) else disk for disk in request.disks)
+    return replace(request, disks=disks)
+
+
 def _other_volumes(cluster: Cluster, request: AddDisks, added: AddedDisks) -> Iterator[Alternative]:
     """Yield the request with all its new disks on another volume."""
     new_disks = [disk for disk in request.disks if isinstance(disk, NewDisk)]
@@ -57,9 +70,7 @@ def _other_volumes(cluster: Cluster, request: AddDisks, added: AddedDisks) -> It
     vm = cluster.vms[request.vm]
     options = volume_options(cluster, added.writing_bytes, vm.owner, vm)
     for option in other_volumes(options, StoragePlace.chosen_for(added.created[0])):
-        changes = {"volume": option.place.volume, "lun": None, "local_node": None, "folder": ""}
-        disks = tuple(replace(disk, **changes) if disk in new_disks else disk for disk in request.disks)
-        other = replace(request, disks=disks)
+        other = _on_volume(request, option.place)
         yield Alternative(Fix(f"Use {option.name}", instead=other), (other,))
 
 

@@ -16,7 +16,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, places_of
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.assumed_marker import marked
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
 from hvgui.lab.drafts.draft import (
@@ -81,10 +81,9 @@ class MoveStorageDraft(Draft):
         if not self.partial_refusals:
             yield from ([self._use(option)] for option in other_volumes(self.options, self.target))
 
-    def needed_bytes_in(self, place: StoragePlace, lack: LackOfSpace) -> int:
-        """What is there already takes no more space. 0: the files can't go there."""
-        del lack
-        return next((option.needed_bytes for option in self.options if option.place == place), 0)
+    def fix_for_target(self, place: NodeId | StoragePlace) -> Fix | None:
+        option = next((option for option in self.options if option.place == place), None)
+        return self._use(option).fix if option is not None and self._moves else None
 
     def fix_for(self, cluster: Cluster, code: str) -> Fix | None:
         """Of several VMs, each has its own cure in its row. Only that for their common target is left."""

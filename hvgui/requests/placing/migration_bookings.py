@@ -11,6 +11,7 @@ from hvgui.cluster.rules.vms.memory_surplus import room_bytes_on
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.requests.checks.migration.host_rules import affinity_companions
 from hvgui.requests.checks.migration.migration_checks import neighbours
+from hvgui.requests.core.guesses import GuessedRefusal
 from hvgui.requests.core.lack_of_room import LackOfMemory
 from hvgui.requests.core.problems import Problem, blockers, vm_names
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -72,6 +73,24 @@ class MigrationBookings:
         if refusals or not self._has_rounds:
             return refusals
         return tuple(found for found in refusals_of(request, self._second_round) if isinstance(found, LackOfMemory))
+
+    def guessed_lack(self, request: Migration) -> LackOfMemory | None:
+        """Return the lack of memory that only refuses nothing because it rests on a guess. The lab still has it."""
+        if not self.arrived.sources.is_recorded:
+            return None
+        its_round = self._second_round if self.must_wait(request) else self._under_way
+        for cluster in (self.arrived, its_round):
+            for obstacle in request.obstacles(cluster):
+                if isinstance(obstacle, GuessedRefusal) and obstacle.code == "memory":
+                    return LackOfMemory(
+                        obstacle.code,
+                        obstacle.message,
+                        obstacle.remedy,
+                        node=request.to,
+                        needed_bytes=cluster.vms[request.vm].memory_bytes,
+                        free_bytes=cluster.free_bytes_on(request.to),
+                    )
+        return None
 
     def room_bytes_on(self, node: NodeId) -> int:
         """Return the most memory that one more migration can have on a node."""

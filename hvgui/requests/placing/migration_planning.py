@@ -88,6 +88,8 @@ class _Attempt:
         self.booked: dict[VmId, PlannedMigration] = {}
         """In the order of moving."""
         self.staying: dict[VmId, PlannedMigration] = {}
+        self.takes_guesses = False
+        """Whether the best node may be one that only has the memory if a guess is wrong. Each gets one such VM."""
         self.skips_full_nodes = len(choices.vms) > _MANY_VMS
 
     @property
@@ -145,7 +147,13 @@ class _Attempt:
         return roomy or ({max(room, key=room.__getitem__)} if room else None)
 
     def _check(self, request: Migration) -> tuple[Problem, ...]:
-        return self._refused.get(request) or self.bookings.check(request)
+        problems = self._refused.get(request) or self.bookings.check(request)
+        if blockers(problems) or self._choices.target_of(request.vm) is not None:
+            return problems
+        if self.takes_guesses and request.to not in self.targets.values():
+            return problems
+        lack = self.bookings.guessed_lack(request)
+        return problems if lack is None else (lack,)
 
 
 class _JointPlanning:
@@ -179,7 +187,13 @@ class _JointPlanning:
         if self._has_left_out() and self._have_rules():
             largest_first = sorted(self._vms, key=lambda vm: -self._size_of(vm, _Measure.FREE))
             yield from self._consider(self._pinned, largest_first)
-        if self._best is not first or self._best.targets != kept:
+        if not self._best.booked and self._cluster.sources.is_recorded:
+            # Otherwise a guess would refuse the whole job.
+            self._best = self._new_attempt()
+            self._best.takes_guesses = True
+            self._best.skips_full_nodes = False
+            yield from self._best.place(self._pinned, self._vms)
+        elif self._best is not first or self._best.targets != kept:
             yield from self._sort_by_rows()
 
     def _consider(self, targets: Mapping[VmId, NodeId], vms: Sequence[VmId] = ()) -> Iterator[None]:
@@ -367,7 +381,11 @@ class _JointPlanning:
             with_figures = structs.replace(lack, message=message)
             problems = tuple(with_figures if problem is lack else problem for problem in move.problems)
         crowded_by = tuple(self._arrivals.get(node, ())) if room.is_crowded else ()
-        yield structs.replace(move, problems=problems, shortage=shortage, crowded_by=crowded_by)
+        move = structs.replace(move, problems=problems, shortage=shortage, crowded_by=crowded_by, closest=node)
+        if move.request is None and self._cluster.sources.is_recorded:
+            refusals = blockers(self._best.bookings.check(request_for(self._choices, move.vm, node)))
+            move = structs.replace(move, may_fit_anyway=not refusals)
+        yield move
 
     @cached_property
     def _arrivals(self) -> dict[NodeId, list[VmId]]:

@@ -86,6 +86,10 @@ class PlannedMigration(msgspec.Struct, frozen=True):
     """The VMs that it takes along although they aren't among the job's, so that they have no plan."""
     shortage: str = ""
     """The sentences on the memory that it lacks, with the free memory that the nodes have before the job."""
+    closest: NodeId | None = None
+    """The node that the `shortage` speaks of."""
+    may_fit_anyway: bool = False
+    """Whether that node only lacks the memory by a guess, so that the user may still choose it."""
 
     @property
     def refusals(self) -> tuple[Problem, ...]:

@@ -18,7 +18,7 @@ from hvgui.requests.placing.volumes import (
     NewFiles,
     PlannedPlace,
     left_to_spare,
-    place_to_spare,
+    other_place_for,
     plan_places,
     volumes_for_each,
 )
@@ -44,6 +44,7 @@ class StorageMovesPlanning:
         self.other_places: dict[VmId, StoragePlace | None] = {}
         """For each VM that lacks room, a volume that has some beside the other VMs."""
         self.is_best_for_each_better = False
+        self.has_one_target = False
         self._refused: dict[VmId, tuple[Problem, ...]] = {}
 
     def plan(
@@ -72,25 +73,28 @@ class StorageMovesPlanning:
                 refused[vm_id] = refusals
             else:
                 needed = for_each if chosen is None else _needed_bytes(cluster, vm, only, [chosen])
-                files = NewFiles(vm.name, needed, is_pinned=vm_id in pinned)
+                files = NewFiles(vm.name, needed, is_pinned=vm_id in pinned, is_best_for_each=chosen is None)
                 wanted[vm_id] = _WantedMove(for_each, files)
             yield
         self._refused = refused
-        self._place(cluster, wanted, has_one_target=target is not None)
+        self.has_one_target = target is not None
+        self._place(cluster, wanted)
         for vm_id, (place, *_) in self.places.items():
             moves[vm_id] = MoveStorage(vm_id, place.volume, place.lun, only=parts[vm_id])
         self.requests = list(moves.values())
 
-    def _place(self, cluster: Cluster, wanted: Mapping[VmId, _WantedMove], *, has_one_target: bool) -> None:
+    def _place(self, cluster: Cluster, wanted: Mapping[VmId, _WantedMove]) -> None:
         files = {vm: move.files for vm, move in wanted.items()}
         self.places = plan_places(cluster, files, self.earlier)
         self.earlier = {vm: one.place for vm, one in self.places.items() if one.lack is None}
         lacking = [vm for vm in self.places if vm not in self.earlier]
         spare = left_to_spare(cluster, files, self.places) if lacking else {}
-        self.other_places = {vm: place_to_spare(wanted[vm].for_each, spare) for vm in lacking}
+        self.other_places = {vm: other_place_for(self.places[vm], wanted[vm].for_each, spare) for vm in lacking}
         self.is_best_for_each_better = False
-        if lacking and has_one_target:
-            spread = {vm: NewFiles(move.files.name, move.for_each) for vm, move in wanted.items()}
+        if lacking and self.has_one_target:
+            spread = {
+                vm: NewFiles(move.files.name, move.for_each, is_best_for_each=True) for vm, move in wanted.items()
+            }
             placed = {vm for vm, one in plan_places(cluster, spread).items() if one.lack is None}
             self.is_best_for_each_better = len(placed) > len(self.earlier)
 

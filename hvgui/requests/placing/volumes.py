@@ -1,16 +1,19 @@
 """Plans where the files of several VMs go, for moves, copies and new disks.
 
 Each goes to the volume with most to spare. If that costs a volume its margin or leaves a VM out, `placement_search.py`
-looks for a better way: first within the margins, and then in all the room.
+looks for a better way: first within the margins, and then in all the room, or for Best for each until a volume
+would be critically full.
 """
 
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from functools import partial
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.rules.storage.volume_space import StoragePlace, room_limit
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, place_size, room_limit
 from hvgui.cluster.values.ids import NodeId, VolumeId
+from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.core.lack_of_room import LackOfSpace
 from hvgui.requests.core.placement_search import NeededBytes, place_together
 from hvgui.requests.migration.volume_evacuation import accessible_volumes, spare_bytes, spare_bytes_by_volume
@@ -28,6 +31,8 @@ class NewFiles(NamedTuple):
     """By each place that it may get. That is only one if the user has chosen it."""
     is_pinned: bool = False
     """Whether the user has chosen the place for this VM alone. It then comes before the others."""
+    is_best_for_each: bool = False
+    """Whether nobody has chosen the place. It's then left out rather than making a volume critically full."""
 
 
 class PlannedPlace(NamedTuple):
@@ -38,6 +43,8 @@ class PlannedPlace(NamedTuple):
     """The refusal, which names the other VMs that have taken its room."""
     reason: str = ""
     """The refusal's sentence for the VM's row."""
+    fits_anyway: bool = False
+    """Whether the files only lack room below the mark of a critically full volume. The user may still choose it."""
 
 
 def volumes_for_each(cluster: Cluster, nodes: Iterable[NodeId]) -> dict[NodeId, list[StoragePlace]]:
@@ -58,13 +65,25 @@ def plan_places[Key](
     spare = {place: min(room[place], _spare_bytes(cluster, place)) for place in places}
     earlier = earlier or {}
 
-    placed = place_together({vm: one.needed_bytes for vm, one in files.items() if one.is_pinned}, room, earlier)
-    left = dict(room)
-    for vm, place in placed.items():
-        left[place] -= files[vm].needed_bytes[place]
-        spare[place] -= files[vm].needed_bytes[place]
+    pinned = {vm: one.needed_bytes for vm, one in files.items() if one.is_pinned}
     others = {vm: one.needed_bytes for vm, one in files.items() if one.needed_bytes and not one.is_pinned}
-    placed |= _place_with_margins(others, left, spare, earlier)
+    is_best_for_each = any(one.is_best_for_each for one in files.values())
+    kept_free = {place: _critical_bytes(cluster, place) if is_best_for_each else 0 for place in places}
+
+    def place_others(beside: Mapping[Key, StoragePlace]) -> dict[Key, StoragePlace]:
+        taken = _taken_bytes(files, beside)
+        left = {place: room[place] - kept_free[place] - taken[place] for place in places}
+        to_spare = {place: min(left[place], spare[place] - taken[place]) for place in places}
+        return _place_with_margins(others, left, to_spare, earlier)
+
+    placed_first = place_together(pinned, room, earlier)
+    placed = placed_first | place_others(placed_first)
+    if is_best_for_each and placed_first and len(placed) < len(pinned) + len(others):
+        # A row that the user sends to a volume anyway takes its last part, and not the place of another row.
+        unhindered = place_others({})
+        taken = _taken_bytes(files, unhindered | placed_first)
+        if len(unhindered | placed_first) > len(placed) and all(taken[place] <= room[place] for place in places):
+            placed = placed_first | unhindered
 
     takers: dict[StoragePlace, list[NewFiles]] = {place: [] for place in places}
     for vm, one in files.items():
@@ -77,6 +96,13 @@ def plan_places[Key](
     }
 
 
+def _taken_bytes[Key](files: Mapping[Key, NewFiles], placed: Mapping[Key, StoragePlace]) -> Counter[StoragePlace]:
+    taken = Counter[StoragePlace]()
+    for vm, place in placed.items():
+        taken[place] += files[vm].needed_bytes[place]
+    return taken
+
+
 def left_to_spare[Key](
     cluster: Cluster, files: Mapping[Key, NewFiles], planned: Mapping[Key, PlannedPlace]
 ) -> dict[StoragePlace, int]:
@@ -86,6 +112,13 @@ def left_to_spare[Key](
         if one.lack is None and one.place in spare:
             spare[one.place] -= files[vm].needed_bytes[one.place]
     return spare
+
+
+def other_place_for(
+    planned: PlannedPlace, needed_bytes: Mapping[StoragePlace, int], spare: Mapping[StoragePlace, int]
+) -> StoragePlace | None:
+    """Return the volume that the row of a VM without room offers. It's the planned one if that `fits_anyway`."""
+    return planned.place if planned.fits_anyway else place_to_spare(needed_bytes, spare)
 
 
 def place_to_spare(needed_bytes: Mapping[StoragePlace, int], spare: Mapping[StoragePlace, int]) -> StoragePlace | None:
@@ -136,6 +169,10 @@ def _without_room(
         taken_bytes = sum(other.needed_bytes[place] for other in takers[place])
         names = [other.name for other in takers[place]]
         rooms[place] = TargetRoom(place.name_in(cluster), needed_bytes, room[place], taken_bytes, names)
+    to_spare = {place: one.free_bytes - one.taken_bytes - one.needed_bytes for place, one in rooms.items()}
+    place = max(to_spare, key=to_spare.__getitem__)
+    if files.is_best_for_each and to_spare[place] >= 0:
+        return _critically_full(place, rooms[place], files.name)
     place = closest_miss(rooms)
     closest = rooms[place]
     describe = partial(shortage_text, closest, among="volume" if len(rooms) > 1 else "")
@@ -143,6 +180,19 @@ def _without_room(
     left_bytes = closest.free_bytes - closest.taken_bytes
     lack = LackOfSpace("no-room", text, needed_bytes=closest.needed_bytes, free_bytes=left_bytes, place=place)
     return PlannedPlace(place, lack, describe("It"))
+
+
+def _critically_full(place: StoragePlace, room: TargetRoom, vm: str) -> PlannedPlace:
+    text = f"needs {format_bytes(room.needed_bytes)}, which would make {room.name} critically full."
+    left_bytes = room.free_bytes - room.taken_bytes
+    lack = LackOfSpace("no-room", f"{vm} {text}", needed_bytes=room.needed_bytes, free_bytes=left_bytes, place=place)
+    return PlannedPlace(place, lack, f"It {text}", fits_anyway=True)
+
+
+def _critical_bytes(cluster: Cluster, place: StoragePlace) -> int:
+    """Return the last part of a place's room, in which it's critically full."""
+    size = place_size(cluster, place)
+    return 0 if size is None else size.room_bytes - size.room_before_critical_bytes
 
 
 def _room_bytes(cluster: Cluster, place: StoragePlace) -> int:

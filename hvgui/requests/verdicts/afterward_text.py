@@ -8,7 +8,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.vms import first_memory_file_bytes
+from hvgui.cluster.records.vms import VmState, first_memory_file_bytes
 from hvgui.cluster.results.afterward import THE_CLUSTER, AfterwardAnswer, StandingQuestion
 from hvgui.cluster.results.harm_answer import few_names
 from hvgui.cluster.results.margin_limits import EVERYTHING_STOPS, days_of, is_unchanged, share_filled_a_day
@@ -365,6 +365,7 @@ def _answer_on_space(difference: Difference, now: Margins, place: StoragePlace) 
 def _without_date(answer: AfterwardAnswer, cluster: Cluster, place: StoragePlace) -> AfterwardAnswer:
     """Only room for the full size of all disks is good. That no guest fills them now says little about later."""
     name = place.name_in(cluster)
+    answer = replace(answer, is_critical_at_once=room_before_critical(cluster, place) == 0)
     if growth_ahead(cluster, place) < (room_before_critical(cluster, place) or 0):
         sentence = "That's so even if they grow to their full size."
         return replace(answer, rating=Rating.GOOD, short_text=f"{name} has room for its disks", sentence=sentence)
@@ -391,6 +392,7 @@ def _instead_of(earlier_days: float, time: str) -> str:
 
 
 def _pausing_text(cluster: Cluster, vms: Sequence[VmId], verb: str) -> str:
+    vms = [vm for vm in vms if cluster.vms[vm].state is not VmState.PAUSED_CRITICAL]
     return f" {some_vms(cluster, vms)} {verb} pause if it fills up." if vms else ""
 
 

@@ -24,7 +24,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.vm_table.table import VmTable
 from hvgui.gui.model.labels.jobs import format_time_left
 from tests.harness.window.card_laws import JOBS
-from tests.harness.window.drawings import figures, imports, lines, migrations, room
+from tests.harness.window.drawings import blocks, figures, imports, lines, migrations, room
 from tests.harness.window.drawings.pairs import Pair, delay_ns_of, is_settled, start_ns_of, tasks_of
 
 _SLOW_SECONDS = 0.020
@@ -57,6 +57,7 @@ def drawn_pairs(dialog: JobDialog) -> Iterator[Pair]:
     if type(dialog.job).__name__ == "ImportJob":
         yield from imports.drawn_pairs(dialog)
     yield from room.drawn_pairs(dialog)
+    yield from blocks.drawn_pairs(dialog)
     yield from figures.drawn_pairs(dialog)
     yield from _of_slots(dialog)
 
@@ -95,7 +96,6 @@ def _recorded_limit(dialog: JobDialog, label: str) -> float | None:
         "Minimum": settings.least_bytes,
         "Maximum": settings.most_bytes,
         "Static memory": settings.startup_bytes,
-        "Installed": cluster.nodes[vm.owner].memory_bytes,
     }.get(label)
 
 

@@ -77,6 +77,8 @@ def test_refused_disk_is_sent_to_the_roomiest_volume():
 
 
 def _is_as_labeled(cluster, disk, label):
+    if label == "Use the best volume for each":
+        return disk.kind is DiskKind.FIXED and disk.volume != VOLUME1
     if "dynamically" in label:
         return (disk.kind, disk.volume) == (DiskKind.DYNAMIC, VOLUME1)
     return disk.kind is DiskKind.FIXED and label == f"Use {cluster.volumes[disk.volume].name}"

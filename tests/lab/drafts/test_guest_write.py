@@ -19,6 +19,7 @@ from tests.harness.engine.storage_labs import VOLUME2, disk, storage_record
         (9e9, DiskKind.DYNAMIC, 100 * GIB, TIB, 50 * GIB),
         (9e9, DiskKind.DYNAMIC, 8 * GIB, TIB, 4 * GIB),
         (9e9, DiskKind.DYNAMIC, 100 * GIB, GIB, MIB),  # The volume is critically full already.
+        (9e9, DiskKind.DYNAMIC, 100 * GIB, 170 * GIB, 12 * GIB),  # With 17 GB, it would be nearly full.
         (9e9, DiskKind.FIXED, 100 * GIB, GIB, 50 * GIB),
     ],
 )

@@ -17,6 +17,7 @@ from hvgui.requests.placing.migration_bookings import MigrationBookings
 from hvgui.requests.placing.migration_planning import plan, planning
 from hvgui.requests.placing.migrations import MigrationChoices
 from tests.harness.engine.engine_world import guest, lab_record
+from tests.harness.inventories.barely_read import barely_read_record
 
 _FOR_VMS_GB = 30
 
@@ -128,3 +129,23 @@ def test_refusal_that_the_bookings_remember_ends_with_the_next_booking():
     assert bookings._refuse_under_way(second) == ()
     bookings.book(first)
     assert [refusal.code for refusal in bookings._refuse_under_way(second)] == ["memory"]
+
+
+@pytest.mark.parametrize(("missing_on_each", "moving_count"), [(False, 1), (True, 2)])
+def test_best_node_is_none_that_only_has_room_if_its_reserve_is_smaller(tmp_path, missing_on_each, moving_count):
+    """If no VM had a node then, a guess would refuse the job. Each node then gets one."""
+    cluster = Cluster(barely_read_record(tmp_path))
+    small, large = (next(vm for vm in cluster.vms.values() if vm.name == name) for name in ("DC01", "FILE01"))
+    wanted_free = (small.memory_bytes - GIB // 4, large.memory_bytes - GIB // 4)
+    if missing_on_each:
+        wanted_free = (small.memory_bytes - GIB // 4,) * 2
+        cluster.put(replace(large, assigned_bytes=small.memory_bytes))
+    targets = [node for node in cluster.nodes.values() if node.id != small.owner]
+    for node, free_bytes in zip(targets, wanted_free, strict=True):
+        filler = cluster.vms[next(iter(cluster.vms_on(node.id)))]
+        cluster.put(replace(filler, assigned_bytes=filler.assigned_bytes + cluster.free_bytes_on(node.id) - free_bytes))
+
+    plans = plan(MigrationChoices(TaskKind.LIVE_MIGRATION, (small.id, large.id), queue=True), cluster, {})
+
+    assert len(set(_targets(plans).values())) == len(_targets(plans)) == moving_count
+    assert all(move.lacks_memory and move.closest is not None for move in plans if move.is_blocked)

@@ -60,3 +60,13 @@ def test_place_stays_although_another_one_has_become_roomier():
 )
 def test_reason_has_the_free_space_before_the_job(sizes_gb, pinned, reason):
     assert plan_places(_cluster(90, 20), _files(sizes_gb, pinned))[1].reason == reason
+
+
+def test_best_for_each_leaves_out_what_would_make_a_volume_critically_full():
+    """The last 30 GB are critical, so Volume1 has room for one of them, and Volume2 for none."""
+    files = {vm: one._replace(is_best_for_each=True) for vm, one in _files((40, 40, 200), {}).items()}
+    first, second, third = plan_places(_cluster(90, 60), files).values()
+    assert (first.place, first.lack) == (ONE, None)
+    assert (second.place, second.fits_anyway) == (TWO, True)
+    assert second.reason == "It needs 40 GB, which would make Volume2 critically full."
+    assert third.lack is not None and not third.fits_anyway

@@ -252,9 +252,8 @@ def test_dialogs_show_a_job_of_somebody_else_and_nothing_current_of_a_silent_nod
         qtbot.waitUntil(lambda dialog=dialog: "HV01 doesn't answer" in _text(dialog))
         assert "RDS01 runs on" not in _text(dialog)
         if command == "vm.memory":
-            for chart in (dialog.graphs.chart, dialog.graphs.node_chart):
-                lines = [curve.measured[1] for curve in chart.curves if len(curve.measured[1])]
-                assert lines
-                assert all(np.isnan(values[-1]) for values in lines)
-            assert "Free now –" in _text(dialog)
+            lines = [curve.measured[1] for curve in dialog.graphs.chart.curves if len(curve.measured[1])]
+            assert lines
+            assert all(np.isnan(values[-1]) for values in lines)
+            assert dialog.graphs.node_bar.bars[0].free_bytes is None
         dialog.close()

@@ -68,7 +68,7 @@ def test_only_ticked_vms_migrate_each_to_the_target_of_its_row(qtbot, furnished)
 
     assert (dialog.buttons.main.text(), dialog.brief().rating) == ("&Migrate 2 of 3", Rating.GOOD)
     assert table.rows()[0].reason == "Stays on NODE1"
-    assert "VM00; Memory: 1 GB; Stays on NODE1" in dialog.result_caption().outcome
+    assert "VM00; Memory: 1 GB; From: NODE1; Stays on NODE1" in dialog.result_caption().outcome
     _finish(qtbot, dialog)
     assert (cluster_of(app).vms[0].owner, cluster_of(app).vms[2].owner) == (0, other)
     assert (dialog.brief().sentence, table.rows()[0].reason) == ("2 of 2 VMs moved", "Stayed on NODE1")
@@ -102,11 +102,11 @@ def test_vm_without_room_on_the_common_target_is_cured_in_its_row(qtbot, furnish
     assert "VM00" in left_out.reason
     assert (dialog.buttons.main.text(), dialog.brief().rating) == ("&Migrate 4 of 5", Rating.WARNING)
     qtbot.waitUntil(lambda: not _scrolling(dialog))
-    assert dialog.graphs.memory.isVisible()
+    assert dialog.several_vms.room.isVisible()
 
     left_out.cure.apply()
     _settle(qtbot, dialog)
-    assert [row.target for row in table.rows()] == ["NODE2", "NODE3", "NODE2", "NODE2", "NODE2"]
+    assert [row.target for row in table.rows()] == ["NODE3", "NODE2", "NODE2", "NODE2", "NODE2"]
 
 
 def test_disk_without_room_is_cured_in_its_row_and_each_vm_has_its_graph(qtbot, furnished) -> None:
@@ -122,20 +122,21 @@ def test_disk_without_room_is_cured_in_its_row_and_each_vm_has_its_graph(qtbot, 
     _settle(qtbot, dialog)
 
     rows = table.rows()
-    assert [bool(row.reason) for row in rows] == [False, False, False, True, True]
-    assert all(row.name in rows[3].reason for row in rows[:3])
+    assert [bool(row.reason) for row in rows] == [True, True, False, False, False]
+    assert all(row.name in rows[0].reason for row in rows[2:])
     qtbot.waitUntil(lambda: not _scrolling(dialog))
 
-    rows[3].cure.apply()
-    _press_in_row(qtbot, dialog, table, 4, Qt.Key.Key_Space)
-    table.view.setCurrentIndex(table.model.index(3, 0))
-    assert [row.target == fullest.name_in(cluster) for row in table.rows()] == [True, True, True, False, False]
+    rows[0].cure.apply()
+    _press_in_row(qtbot, dialog, table, 1, Qt.Key.Key_Space)
+    table.view.setCurrentIndex(table.model.index(0, 0))
+    dialog.graph.select_view("progress")
+    assert [row.target == fullest.name_in(cluster) for row in table.rows()] == [False, False, True, True, True]
     assert [request.vm for request in sorted(dialog.job.draft.requests, key=lambda one: one.vm)] == sorted(vms[:4])
-    assert dialog.graph.view.title == rows[3].name
+    assert dialog.graph.view.title == rows[0].name
     times, written_bytes = dialog.graph.chart.curve("Written").forecast
     assert written_bytes[-1] == pytest.approx(size_bytes, rel=0.001)
     end_seconds = times[written_bytes.argmax()]
-    assert end_seconds == pytest.approx(table.rows()[3].stretches[0].end_ns / 10**9)
+    assert end_seconds == pytest.approx(table.rows()[0].stretches[0].end_ns / 10**9)
 
 
 def _cancel_one_and_try_again(qtbot, dialog: JobDialog, table: VmTable, number: int) -> None:
@@ -216,7 +217,7 @@ def test_vm_that_a_rule_keeps_from_the_common_target_is_cured_in_its_row(qtbot, 
     dialog.page.form.targets.target_chosen.emit(1)
     _settle(qtbot, dialog)
 
-    table.rows()[1].cure.apply()
+    table.rows()[0].cure.apply()
     _settle(qtbot, dialog)
 
     targets = {request.vm: request.to for request in dialog.job.draft.requests}

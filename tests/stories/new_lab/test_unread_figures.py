@@ -95,7 +95,10 @@ def test_no_memory_bar_draws_what_was_not_read(qtbot, furnished, tmp_path):
     app = furnished(barely_read_record(tmp_path, inventory))
     for command in ("vm.live-migrate-ask", "vm.memory", "new-vm.create"):
         dialog = _opened(app, _vm_ref(app, "SQL01"), command)
-        if command != "vm.live-migrate-ask":  # It only has its list of targets.
+        if command == "vm.memory":
+            qtbot.waitUntil(dialog.graphs.node_bar.isVisible)
+            assert [bar.free_bytes for bar in dialog.graphs.node_bar.bars] == [None]
+        elif command == "new-vm.create":  # Migrate only has its list of targets.
             room = dialog.findChild(CapacityBar)
             qtbot.waitUntil(room.isVisible)
             assert "free memory unknown" in room.caption.text().lower()

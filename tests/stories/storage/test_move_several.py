@@ -18,8 +18,8 @@ pytestmark = pytest.mark.slow
 
 
 def _open(qtbot, furnished, *vms):
-    """Volume2 has 44 GB free."""
-    user = Newcomer(qtbot, furnished(cluster_with(*vms, guest_of(9, 980, VOLUME2)).record()))
+    """Volume2 has 74 GB free, and is critically full with 43 GB more."""
+    user = Newcomer(qtbot, furnished(cluster_with(*vms, guest_of(9, 950, VOLUME2)).record()))
     user.app.window.services.run_command("vm.move-storage", refs=tuple(vm_ref(vm.id) for vm in vms))
     return user, user.sees(JobDialog)
 
@@ -28,19 +28,19 @@ def _moving(user, dialog, *vms):
     job = dialog.job
     user.until(lambda: [move.vm for move in job.draft.requests] == list(vms) and not job.forecast.is_coming)
     dialog.redraw()
-    return dialog.table.rows()
+    return sorted(dialog.table.rows(), key=lambda row: row.name)
 
 
 def test_most_vms_move_and_the_others_keep_their_rows(qtbot, furnished) -> None:
     saved = replace(guest_of(3, 10), state=VmState.SAVED, assigned_bytes=0)
-    user, dialog = _open(qtbot, furnished, guest_of(0, 35), guest_of(1, 10), guest_of(2, 10), saved)
+    user, dialog = _open(qtbot, furnished, guest_of(0, 65), guest_of(1, 10), guest_of(2, 10), saved)
     rows = _moving(user, dialog, 1, 2)
-    assert rows[0].reason.startswith("It needs 35 GB. Volume2 has 44 GB free, but VM01 and VM02 take 20 GB")
+    assert rows[0].reason.startswith("It needs 65 GB. Volume2 has 74 GB free, but VM01 and VM02 take 20 GB")
     assert "because it is saved" in rows[3].reason
     assert (dialog.brief().rating, dialog.job.verb) == (Rating.WARNING, "&Move 2 VMs")
 
     dialog.table.model.steering.pin(0, StoragePlace(VOLUME2))
-    assert "VM00 takes 35 GB" in _moving(user, dialog, 0)[1].reason
+    assert "VM00 takes 65 GB" in _moving(user, dialog, 0)[1].reason
     dialog.table.select(0)
     qtbot.keyClick(dialog.table.view, Qt.Key.Key_Space)
     assert _moving(user, dialog, 1, 2)[0].reason == "Stays on Volume1"
@@ -49,7 +49,7 @@ def test_most_vms_move_and_the_others_keep_their_rows(qtbot, furnished) -> None:
     user.skips_to_end_of(dialog)
     dialog.redraw()
     assert set(user.cluster.vms_on_volume(VOLUME1)) == {0, 3}
-    assert [row.rating for row in dialog.table.rows()[1:3]] == [Rating.GOOD] * 2
+    assert [row.rating for row in dialog.table.rows()[2:]] == [Rating.GOOD] * 2
     assert not dialog.form.steps.isVisible(), "The left side doesn't repeat the rows."
 
 

@@ -233,7 +233,7 @@ def test_several_copies_get_a_row_each_above_the_graph(qtbot, furnished):
         rows = dialog.graphs.rows.table.table().rows
         return {row[0]: row[4] for row in rows if row[2] == "Copy" and row[5] == is_forecast}
 
-    assert [name for name, button in graph.buttons.items() if button.isVisible()][:2] == ["progress", "latency"]
+    assert [name for name, button in graph.buttons.items() if button.isVisible()][:3] == ["room", "progress", "latency"]
     assert copying(is_forecast=True) == dict.fromkeys(names, copy_seconds)
     assert graph.view.limit_text.startswith("SAN limits them to 12")
 

@@ -5,9 +5,9 @@ from msgspec.structs import replace
 from PySide6.QtCore import Qt
 
 from hvgui import Lab
-from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.storage.volume_space import known_room
 from hvgui.cluster.rules.vms.guests import is_linux
 from hvgui.cluster.values.units import GIB, NANOSECONDS, format_bytes
 from hvgui.exchange.building.samples import sample
@@ -19,6 +19,7 @@ from hvgui.gui.shell.job_dialogs import open_job
 from hvgui.lab.batch.runbook import runbook_of
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.drawn_text import drawn_text
 from tests.harness.window.live_dialogs import assert_in_view
 from tests.harness.window.user_actions import cluster_of, press, run_command, select_object, visible_widget
 
@@ -93,19 +94,18 @@ def _file_bytes(dialog):
     return dialog.job.vm.disks[-1].file_bytes
 
 
-def test_traffic_shares_the_stage_with_the_space_that_the_file_can_take(qtbot, furnished):
+def test_traffic_stands_above_the_disk_on_its_volume(qtbot, furnished):
     dialog = _opens(qtbot, furnished(sample(SAMPLE)))
-    lane = dialog.graphs.space
+    picture = dialog.graphs.disk
     assert_in_view(qtbot, dialog, dialog.graphs.graph.chart, min_height=80)
-    assert lane.isVisible()
+    assert picture.isVisible()
     assert dialog.graphs.graph.chart.accessibleName() == "What FILE01 reads and writes"
-    (disk,) = dialog.job.added.created
-    _, used_bytes = lane.chart.picture.without_job[0]
-    assert lane.chart.fully_grown[0] == (0.0, used_bytes + disk.size_bytes - disk.file_bytes)
-    assert "Can grow by 100 GB" in lane.legend.figures()
-    dialog.form["disk kind"].value = DiskKind.FIXED
+    assert "It can grow to 100 GB" in drawn_text(picture)
+
+    dialog.form["disk size"].value = 2000 * GIB
     dialog.redraw()
-    assert not lane.isVisible(), "a fixed disk takes all its space at once"
+    missing_bytes = 2000 * GIB - known_room(dialog.job.cluster, dialog.job.place)
+    assert f"{format_bytes(missing_bytes)} more than {picture.bar.name} has" in drawn_text(picture)
 
 
 def test_write_is_forecast_drawn_stopped_and_undone(qtbot, furnished):
@@ -117,14 +117,13 @@ def test_write_is_forecast_drawn_stopped_and_undone(qtbot, furnished):
     assert dialog.answer.brief.sentence == "The disk was added to FILE01"
     empty_bytes = _file_bytes(dialog)
     wanted_bytes = panel.job.wanted_bytes
-    assert stage.lower_chart.curves[0].forecast[1][-1] == pytest.approx(empty_bytes + wanted_bytes, rel=0.01)
     speed = wanted_bytes / panel.job.forecast.preview.duration_seconds
 
     _writes(qtbot, panel, 4)
     _reads(qtbot, dialog, "FILE01 writes to F:")
     assert empty_bytes < _file_bytes(dialog) < empty_bytes + wanted_bytes
     assert dialog.answer.brief.figures[0].value == format_bytes(_file_bytes(dialog))
-    assert stage.lower_chart.curves[0].measured[1][-1] == _file_bytes(dialog)
+    assert dialog.graphs.disk.bar.claims[0].filled_bytes == _file_bytes(dialog)
     assert stage.chart.curve("F:").measured[1][-1] == pytest.approx(speed, rel=0.1)
     assert_in_view(qtbot, dialog, stage.chart)
 
@@ -139,7 +138,7 @@ def test_write_is_forecast_drawn_stopped_and_undone(qtbot, furnished):
     run_command(app, "edit.undo")
     qtbot.waitUntil(lambda: panel.job.phase is JobPhase.DRAFTING)
     dialog.redraw()
-    assert _file_bytes(dialog) == stage.lower_chart.curves[0].measured[1].max() == empty_bytes
+    assert _file_bytes(dialog) == dialog.graphs.disk.bar.claims[0].filled_bytes == empty_bytes
     qtbot.waitUntil(app.window.registry.actions["edit.undo"].isEnabled)
     run_command(app, "edit.undo")
     _reads(qtbot, dialog, "FILE01 gets another disk")

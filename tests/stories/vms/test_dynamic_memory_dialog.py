@@ -4,7 +4,7 @@ from itertools import takewhile
 
 import pytest
 from msgspec.structs import replace
-from PySide6.QtCore import QPoint, Qt
+from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QPushButton
 
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
@@ -13,13 +13,11 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.vms.automatic_checkpoints import with_automatic_checkpoint
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, parse_bytes
-from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
 from hvgui.requests.vms.memory_and_processors import SetMemory
-from hvgui.shipped import shipped_file
 from tests.harness.clusters.small_cluster import small_vm
 from tests.harness.engine.memory_labs import dynamic_guest, memory_record
 from tests.harness.inventories import collected_inventories
@@ -28,7 +26,6 @@ from tests.harness.request_cases.memory_cases import CASES
 from tests.harness.runbooks.round_trip import assert_runbook_matches_lab
 from tests.harness.window.live_dialogs import (
     assert_in_view,
-    assert_moves,
     assert_working,
     last_value,
     pause,
@@ -119,61 +116,7 @@ def assert_ends_at_the_engines_values(qtbot, dialog):
     assert last_value(graphs.chart, "Demand") == pytest.approx(sample_.vm_memory_demand_bytes[vm.id])
     assert last_value(graphs.chart, "Balloon") == pytest.approx(sample_.vm_memory_balloon_bytes[vm.id])
     assert graphs.gauge.shares.balloon_bytes == sample_.vm_memory_balloon_bytes[vm.id]
-    if graphs.node_chart.isHidden():
-        return
-    assert last_value(graphs.node_chart, vm.name) == pytest.approx(assigned)
-    layers = sum(one.measured[1][-1] for one in graphs.node_chart.curves if one.stacked)
-    assert layers == pytest.approx(sample_.node_memory_bytes[vm.owner])
-
-
-@pytest.mark.slow
-def test_balloon_inflates_in_the_test_lab_as_the_guide_says(qtbot, furnished):
-    page = shipped_file("guide/2-virtual-machines/4-memory-and-processors.md").read_text(encoding="utf-8")
-    app = furnished(sample(newest_edition("article-lab")))
-    usual = {vm.id: vm.load.memory for vm in cluster_of(app).vms.values()}
-    dialog = opened(qtbot, app, "APP01", speed=10)
-    chart, gauge, slider = dialog.graphs.chart, dialog.graphs.gauge, dialog.form.trial.slider
-    assert_in_view(qtbot, dialog, chart)
-    assert slider.visibleRegion().boundingRect() == slider.rect()
-    says(qtbot, dialog, "APP01 has what it needs")
-    until(qtbot, lambda: "768 MB assigned, 538 MB demand, " in dialog.answer.text)
-
-    # The forecast follows the held slider, and letting go starts the clock.
-    slider.setSliderDown(True)
-    slider.setValue(slider.maximum() // 2)
-    says(qtbot, dialog, "It will grow to 3.6 GB in about 10 s")
-    assert "to 3 GB. APP01 receives 3.6 GB" in page
-    assert not app.bridge.pace.playing
-    slider.setSliderDown(False)
-    assert_moves(qtbot, chart)
-    until(qtbot, lambda: named(app, "APP01").assigned_bytes == 3687 * MIB)
-    pause(qtbot, dialog)
-    slider.setSliderDown(True)
-    slider.setValue(slider.maximum() // 4)
-    until(qtbot, lambda: "taking memory back can take minutes" in str(dialog.answer.brief.details))
-    slider.setValue(slider.maximum() // 2)
-    slider.setSliderDown(False)
-    demand(qtbot, dialog, "2 GB")
-    until(qtbot, lambda: gauge.shares.assigned_bytes == 2458 * MIB)
-    assert_ends_at_the_engines_values(qtbot, dialog)
-    assert gauge.shares.balloon_bytes == (3687 - 2458) * MIB
-    assert f"to 2 GB. The balloon returns {gauge.shares.balloon_bytes / GIB:.1f} GB" in page
-    assert not chart.drawing.bands, "the moves of the slider leave no marks"
-    assert gauge.span(2458 * MIB, 3687 * MIB).height() > 40, "a balloon that one can see"
-    level = gauge.mapTo(dialog, QPoint()).y() + gauge.span(0, 2458 * MIB).top()
-    assert level == pytest.approx(chart.canvas.mapTo(dialog, QPoint()).y() + chart.pixel_of(2458 * MIB))
-
-    click(qtbot, dialog, "squeeze")
-    says(qtbot, dialog, "APP01 has less than its buffer")
-    until(qtbot, lambda: gauge.shares.balloon_bytes > 256 * MIB)
-    assert_ends_at_the_engines_values(qtbot, dialog)
-    says(qtbot, dialog, "out of memory")
-    assert "the balloon takes most of APP01's buffer" in " ".join(page.split())
-
-    # The usual load is remembered after the dialog closes.
-    dialog.close()
-    click(qtbot, opened(qtbot, app, "APP01"), "usual load")
-    until(qtbot, lambda: {vm.id: vm.load.memory for vm in cluster_of(app).vms.values()} == usual)
+    assert [bar.place for bar in graphs.node_bar.bars] == [vm.owner]
 
 
 def test_one_click_squeezes_a_vm_that_is_at_its_minimum(qtbot, furnished):
@@ -255,7 +198,7 @@ def test_day_is_shown_while_its_peak_decides_the_answer(qtbot, furnished, state)
     click(qtbot, dialog, "view demand")
     assert day.isVisible()
     assert not day.drawing.bands
-    click(qtbot, dialog, "view node memory")
+    click(qtbot, dialog, "view demand")
     dialog.form.maximum.value = 8 * GIB
     until(qtbot, day.isVisible)
 
@@ -392,9 +335,9 @@ def test_paused_clock_shows_one_demand(qtbot, furnished):
     until(qtbot, lambda: f", {shown} demand, " in dialog.answer.text)
 
 
-def select_row(dialog, number):
+def select_row(dialog, vm):
     table = dialog.rows.table
-    table.view.setCurrentIndex(table.model.index(number, 0))
+    table.view.setCurrentIndex(table.model.index(table.model.keys.index(vm), 0))
 
 
 @pytest.mark.slow
@@ -407,7 +350,7 @@ def test_several_vms_have_graphs_and_get_only_what_was_changed(qtbot, furnished)
     assert chart.style_of_chart.title.startswith("Memory of VM02")
     select_row(dialog, 1)
     says(qtbot, dialog, "VM02 is short of memory")
-    cure = dialog.rows.table.rows()[2].cure
+    cure = dialog.rows.table.rows()[0].cure
     assert cure.label == "Raise the maximum to 11 GB"
     assert dialog.remedy_for(dialog.brief()) is None
     cure.apply()

@@ -423,7 +423,7 @@ def test_copies_are_canceled_one_by_one_and_all(qtbot: QtBot, furnished: Furnish
     qtbot.waitUntil(lambda: "All copied files were deleted" in table.rows()[0].reason)
     assert (table.rows()[1].reason, table.rows()[1].why_not_cancel) == ("", ""), "The others go on."
     press(qtbot, dialog, "cancel job")
-    _says(qtbot, dialog, "0 of 3 succeeded.")
+    _says(qtbot, dialog, "0 of 3 VMs were added")
     assert [vm.name for vm in dialog.bridge.cluster.vms.values()] == ["VM00"]
 
 
@@ -561,8 +561,8 @@ def test_dialog_says_why_it_cannot_import(qtbot: QtBot, furnished: Furnish, expo
     form.name.value, form.count.value, form.node.value = "MANY###", 300, NodeId(0)
     qtbot.waitUntil(lambda: len(dialog.job.draft.plan.left_out) == 44)
     dialog.redraw()
-    assert dialog.job.verb == "&Import 256 VMs"
-    assert "All 256 MAC addresses of NODE1" in dialog.graphs.rows.table.rows()[-1].reason
+    assert dialog.job.verb == "&Import 256 of 300"
+    assert "All 256 MAC addresses of NODE1" in dialog.graphs.rows.table.rows()[0].reason
     assert str(exports) in _pick(qtbot, dialog, "VM01")
     assert source.original == 1
     dialog.reject()

@@ -157,7 +157,7 @@ def test_cards_go_on_to_the_next_copy_and_a_canceled_copy_is_no_later_vm(qtbot, 
     job.cancel(job.parts)
     user.waits(1, CloneVm(ORIGINAL.id, "OTHER", NEW_ID))
     assert (user.pair.copy.state, user.changes) == ("Canceled", [IdChange.NONE] * 3)
-    assert (user.dialog.answer.brief.sentence, user.dialog.answer.brief.rating) == ("3 copies were canceled", NEUTRAL)
+    assert (user.dialog.answer.brief.sentence, user.dialog.answer.brief.rating) == ("0 of 3 VMs were added", NEUTRAL)
     assert not user.dialog.guest_screen.isVisible()
 
 

@@ -71,15 +71,8 @@ def test_curves_are_those_of_the_engine_and_stay_within_their_limits(qtbot, furn
     for _, sizes in (assigned.measured, assigned.forecast):
         assert 512 * MIB <= sizes.min() <= sizes.max() <= maximum_gb * GIB
 
-    graphs.views.node.click()
-    for name in ("VM00", "VM01"):
-        assert_is_true(graphs.node_chart.curve(name).measured, truth[name])
-    node = graphs._outlook.cluster.nodes[guests[0].owner]
-    assert_is_true(graphs.node_chart.curves[-1].forecast, node.root_reserve_bytes + truth["VM00"] + truth["VM01"])
-    stack = sum(curve.measured[1] for curve in graphs.node_chart.curves if curve.stacked)
-    assert stack.max() <= node.memory_bytes
-
-    graphs.views.demand.click()
+    if not graphs.views.demand.isChecked():
+        graphs.views.demand.click()
     times, sizes = graphs.demand_chart.curve("Demand").measured
     assert times[0] == NOW_SECONDS, "the pattern says nothing about the past"
     assert_is_true((times[:-1], sizes[:-1]), truth["Demand"])
@@ -94,9 +87,9 @@ def test_shared_peak_is_amber_and_promises_nothing(qtbot, furnished):
 
 
 @pytest.mark.slow
-def test_node_with_plenty_has_no_bar_and_the_demand_can_be_hidden_again(qtbot, furnished):
+def test_node_with_plenty_has_its_bar_and_the_demand_can_be_hidden_again(qtbot, furnished):
     graphs = opened(qtbot, furnished, build_guests(WAVES), 200).graphs
-    assert not any(view.isVisible() for view in (graphs.node_bar, graphs.node_chart, graphs.views.node))
+    assert graphs.node_bar.isVisible()
     for is_shown in (True, False):
         graphs.views.demand.click()
         assert graphs.demand_chart.isVisible() is is_shown
@@ -131,16 +124,15 @@ def test_restart_that_fills_the_node_says_so_and_keeps_its_figures(qtbot, furnis
     assert demand[-1] > 0
 
 
-def test_graph_of_the_node_looks_as_far_ahead_as_that_of_the_guest(qtbot, furnished):
+def test_bar_of_the_node_looks_as_far_ahead_as_that_of_the_guest(qtbot, furnished):
     """The guest needs minutes to grow, which is longer than the forecast simulates."""
     (guest, _) = build_guests(LoadCurve(level=10), startup_mib=4 * 1024, maximum_mib=64 * 1024)
     dialog = opened(qtbot, furnished, [guest], 64)
     dialog.form.startup.value = 8 * GIB
     graphs = dialog.graphs
     qtbot.waitUntil(lambda: dialog.job.outlook.restart_span(guest) is not None and dialog.job.forecast.is_current)
-    graphs.views.node.click()
+    dialog.redraw()
     times, assigned = graphs.chart.curve("Assigned").forecast
-    node_times, used = graphs.node_chart.curves[-1].forecast
     assert len(times) > len(dialog.job.outlook.ahead(ASSIGNED, guest.id)[0])
-    assert node_times[-1] == times[-1]
-    assert used[-1] - assigned[-1] == pytest.approx(used[0] - assigned[0])
+    (block,) = graphs.node_bar.bars[0].claims
+    assert block.size_bytes == pytest.approx(assigned[-1], rel=0.01)

@@ -37,7 +37,7 @@ def _open(qtbot, furnished, on_node2_gb=30):
 def _settle(user, dialog):
     user.until(lambda: not dialog.job.draft.is_checking and not dialog.job.forecast.is_coming)
     dialog.redraw()
-    return dialog.rows.table.rows()
+    return sorted(dialog.rows.table.rows(), key=lambda row: row.name)
 
 
 def _sizes_gb(requests):
@@ -115,7 +115,7 @@ def test_rows_can_still_be_steered_when_no_vm_has_room(qtbot, furnished):
     dialog.form.startup.value = 20 * GIB
     rows = _settle(user, dialog)
     assert dialog.brief().rating is Rating.BAD
-    assert dialog.refusal.bars.isVisible()
+    assert dialog.stage.room.isVisible()
     assert dialog.rows.table.isVisible()
     # The largest VM can't grow beside the others, and a size that all reach would shrink it.
     assert dialog.refusal.cures == []
@@ -130,3 +130,22 @@ def test_restarts_take_turns_in_their_lanes(qtbot, furnished):
     lanes = [row.stretches for row in rows]
     assert all(earlier[-1].end_ns <= later[0].start_ns for earlier, later in pairwise(lanes))
     assert len({row.takes for row in rows}) == 1
+
+
+def test_restart_that_waits_is_canceled_in_its_row(qtbot, furnished):
+    user, dialog = _open(qtbot, furnished)
+    assert not dialog.form.trial.isVisible()
+    dialog.form.dynamic.control.click()
+    _settle(user, dialog)
+    job = dialog.job
+    last = job.draft.requests[-1]
+    job.send()
+    user.until(lambda: job.phase is JobPhase.RUNNING)
+    dialog.redraw()
+    dialog.rows.table.view.cancel_pressed.emit(dialog.rows.table.model.keys.index(last.vm))
+    user.until(lambda: job.canceled_rows)
+    user.skips_to_end_of(dialog)
+
+    assert not user.cluster.vms[last.vm].memory.settings.dynamic
+    assert last not in [command.request for command in job.sent_commands]
+    assert dialog.brief().sentence == f"{len(job.parts) - 1} of {len(job.parts)} have succeeded."

@@ -19,7 +19,7 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
 )
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
-from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.panels import Panel
@@ -252,23 +252,16 @@ class StackChart(LiveChart):
         return super()._figure_of(line)
 
 
-def stack_of(
-    cluster: Cluster,
-    history: GraphHistory,
-    node: NodeId,
-    span: tuple[float, float],
-    first: VmId | None = None,
-    max_layers: int = MAX_LAYERS,
-) -> Stack:
+def stack_of(cluster: Cluster, history: GraphHistory, node: NodeId, span: tuple[float, float]) -> Stack:
     """Return the memory of the VMs that were on a node during a span of the lab's seconds."""
     start, end = span
     memory = history.memory_by_vm(node, start)
     assigned = memory.assigned_bytes
     peaks = np.nan_to_num(assigned).max(axis=0, initial=0.0)
     known = [place for place, vm in enumerate(memory.vms) if vm in cluster.vms]
-    named = sorted(known, key=lambda place: (memory.vms[place] != first, -peaks[place]))[:max_layers]
+    named = sorted(known, key=lambda place: -peaks[place])[:MAX_LAYERS]
     # By size, two VMs that take turns would keep changing places.
-    named.sort(key=lambda place: (memory.vms[place] != first, name_key(cluster.vms[memory.vms[place]].name)))
+    named.sort(key=lambda place: name_key(cluster.vms[memory.vms[place]].name))
     layers = [Layer(vm_label(cluster, cluster.vms[memory.vms[place]]), assigned[:, place]) for place in named]
     if others := len(memory.vms) - len(named):
         name = counted(others, "{count} other VM", "{count} other VMs")

@@ -210,29 +210,22 @@ class CapacityBar(QWidget):
         self.setLayout(vbox(self.title, self.bar, self.caption, margins=0, spacing=5))
         self.hide()
 
-    def show_room(
-        self, title: str, cluster: Cluster, node: Node, vm: VirtualMachine, new_bytes: int | None = None
-    ) -> None:
-        """Show a VM that will take `new_bytes` on the node, or else one that is there already."""
-        own_bytes = vm.assigned_bytes if new_bytes is None else new_bytes
+    def show_room(self, title: str, cluster: Cluster, node: Node, vm: VirtualMachine, new_bytes: int) -> None:
+        """Show a VM that will take `new_bytes` on the node."""
         others_bytes = node.memory_bytes - cluster.free_bytes_on(node.id)
         if vm.owner == node.id:
             others_bytes -= vm.assigned_bytes
-        free_bytes = node.memory_bytes - others_bytes - own_bytes
+        free_bytes = node.memory_bytes - others_bytes - new_bytes
         bar = ChartBar("", others_bytes, "", node.memory_bytes, Ink.ACCENT, used=others_bytes)
         caption = "Used {used}, new {new}, free {rest}"
-        if new_bytes is None:
-            caption = "Host and other VMs {used}, {vm} {new}, {rest} available"
-            if not own_bytes:
-                caption = "{vm} has no memory now. {rest} is available."
         if free_bytes < 0:
             caption = "Used {used}, new {new}, lacking {rest}"
             bar = replace(bar, color=Rating.BAD)
-        is_own_unread = own_bytes > 0 and source_of(cluster, Input.VM_MEMORY, vm).is_stand_in
+        is_own_unread = new_bytes > 0 and source_of(cluster, Input.VM_MEMORY, vm).is_stand_in
         is_room_unknown = bool(doubt_on_free_memory(cluster, node.id))
         self.bar.sizes_bytes = (
             (tr("Host and other VMs"), None if is_room_unknown else others_bytes),
-            (vm.name, None if is_own_unread else own_bytes),
+            (vm.name, None if is_own_unread else new_bytes),
             (tr("Free"), None if is_room_unknown or is_own_unread else free_bytes),
         )
         if is_room_unknown:
@@ -241,9 +234,9 @@ class CapacityBar(QWidget):
         elif is_own_unread:
             caption = "Used {used}. The memory of {vm} wasn't read."
             bar = replace(bar, is_minimum=True)
-        elif own_bytes:
-            bar = replace(bar, value=others_bytes + max(own_bytes, _MIN_NEW_SHARE * node.memory_bytes))
-        used, new, rest = map(format_bytes, (others_bytes, own_bytes, abs(free_bytes)))
+        elif new_bytes:
+            bar = replace(bar, value=others_bytes + max(new_bytes, _MIN_NEW_SHARE * node.memory_bytes))
+        used, new, rest = map(format_bytes, (others_bytes, new_bytes, abs(free_bytes)))
         self.title.setText(title)
         self.caption.setText(tr(caption, used=used, new=new, rest=rest, vm=vm.name))
         self.bar.show_bars([bar])

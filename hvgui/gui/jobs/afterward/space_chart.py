@@ -15,12 +15,11 @@ from hvgui.cluster.values.calendar import MONTH_DAYS, YEAR_DAYS, format_month
 from hvgui.cluster.values.names import count_of
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.graphs.axes import Ticks
-from hvgui.gui.graphs.colors import ColorRole, fill_color, line_color, range_color
+from hvgui.gui.graphs.colors import fill_color, line_color
 from hvgui.gui.graphs.graph import GraphTable
 from hvgui.gui.graphs.plotting.plot import LineStyle
 from hvgui.gui.jobs.afterward.margin_chart import SAME_LOOK, WITH_JOB, WITHOUT_JOB, MarginChart, curve_pen
 from hvgui.gui.jobs.afterward.titles import JobSides, picture_title
-from hvgui.gui.style.painting import line_pen
 from hvgui.gui.style.translate import tr
 
 _TIME_UNITS = (
@@ -43,8 +42,6 @@ _WHOLE_STEP = 0.98
 """A year of daily readings spans a little less than a year."""
 _READINGS_PER_STEP = 12
 _MIN_DAYS_FOR_DATE = 2 * MONTH_DAYS
-_GROWTH = ColorRole.THIRD
-_MIN_BAND_HEIGHT = 3.0
 _DOT_RADIUS = 4.0
 _GAP = 6
 
@@ -59,13 +56,12 @@ class SpaceChart(MarginChart):
         self.picture: SpacePicture | None = None
         self.full_text = ""
         """When the place is full with the job. Empty: not in the foreseeable time."""
-        self.fully_grown: Sequence[Point] = ()
         """The upper edge of the band for the growth of new files."""
         self._ticks: Ticks = []
         self._curves: list[tuple[str, Sequence[Point]]] = []
 
-    def show_picture(self, picture: SpacePicture, sides: JobSides, today: date | None, growth_bytes: int = 0) -> None:
-        """Draw another place. `today` is None in a lab without dates. `growth_bytes`: what new files can still take."""
+    def show_picture(self, picture: SpacePicture, sides: JobSides, today: date | None) -> None:
+        """Draw another place. `today` is None in a lab without dates."""
         self.picture = picture
         self.lines = (LineStyle(sides.with_job, WITH_JOB, dashed=True),)
         if _look_alike(picture):
@@ -80,11 +76,6 @@ class SpaceChart(MarginChart):
         self.limit = picture.full_bytes
         self.limit_title = tr("Critically full")
         self.top = max(1.0, self.limit, *(used for _, points in self._curves for _, used in points))
-        self.fully_grown = _with_full_files(picture, growth_bytes)
-        if growth_bytes:
-            title = tr("Can grow by {size}", size=format_bytes(growth_bytes))
-            self.lines += (LineStyle(title, _GROWTH, is_band=True),)
-            self._curves.append((tr("If the new disk fills up"), self.fully_grown))
         values = [0.0, self.limit / 2, self.limit]
         self.value_ticks = list(zip(values, _size_labels(values), strict=True))
         self.full_text = _full_text(picture, today)
@@ -157,8 +148,7 @@ class SpaceChart(MarginChart):
             painter.drawPolygon(past + ground)
             painter.setPen(curve_pen(WITH_JOB))
             painter.drawPolyline(past)
-        self._paint_growth(painter, picture)
-        for role in (line.role for line in reversed(self.lines) if not line.is_band):
+        for role in (line.role for line in reversed(self.lines)):
             points = picture.with_job if role is WITH_JOB else picture.without_job
             painter.setPen(curve_pen(role, is_dashed=True))
             painter.drawPolyline(self.points(points))
@@ -169,23 +159,6 @@ class SpaceChart(MarginChart):
         # What the job takes at once.
         painter.setPen(curve_pen(WITH_JOB))
         painter.drawPolyline(self.points([*picture.without_job[:1], *picture.with_job[:1]]))
-
-    def _paint_growth(self, painter: QPainter, picture: SpacePicture) -> None:
-        if not self.fully_grown:
-            return
-        lower = self.points(picture.with_job)
-        upper = self.points(self.fully_grown)
-        if len(lower) == 1:  # Only the present use is known.
-            lower.append(QPointF(self.plot.right(), lower[0].y()))
-            upper.append(QPointF(self.plot.right(), upper[0].y()))
-        # A small disk on a large volume would be thinner than the curve that it lies on.
-        for edge, ground in zip(upper, lower, strict=True):
-            edge.setY(max(self.plot.top(), min(edge.y(), ground.y() - _MIN_BAND_HEIGHT)))
-        painter.setPen(Qt.PenStyle.NoPen)
-        painter.setBrush(range_color(_GROWTH))
-        painter.drawPolygon(upper + lower[::-1])
-        painter.setPen(line_pen(line_color(_GROWTH), 1.0))
-        painter.drawPolyline(upper)
 
     def paint_labels(self, painter: QPainter) -> None:
         plot = self.plot
@@ -207,18 +180,6 @@ class SpaceChart(MarginChart):
 
 def _size_labels(sizes: Sequence[float]) -> list[str]:
     return [format_bytes(round(size)) if size else "0" for size in sizes]
-
-
-def _with_full_files(picture: SpacePicture, growth_bytes: int) -> list[Point]:
-    """Return the use if new files reach their whole size. The curve with the job already has some of that growth."""
-    if not growth_bytes or not picture.with_job:
-        return []
-    points = []
-    for day, used in picture.with_job:
-        without_files = _used_on(picture.without_job, day)
-        full_bytes = (used if without_files is None else without_files) + growth_bytes
-        points.append((day, max(used, min(full_bytes, picture.full_bytes))))
-    return points
 
 
 def _look_alike(picture: SpacePicture) -> bool:

@@ -73,7 +73,8 @@ class SentHarm(QObject):
     def agreed(self) -> Harm:
         """Return the harm that was the known price of a job that has succeeded, and that no longer counts."""
         job = self._job
-        if job.phase is not JobPhase.DONE or not job.backend.is_simulated:
+        has_succeeded_in_part = job.phase is JobPhase.CANCELED and job.parts.count_in(JobPhase.DONE) > 0
+        if not (job.phase is JobPhase.DONE or has_succeeded_in_part) or not job.backend.is_simulated:
             return NO_HARM
         harm = self.current()
         price = NO_HARM.with_vms(filter(self._was_agreed, harm.vms))
@@ -100,7 +101,10 @@ class SentHarm(QObject):
             return harm
         self._note_returns()
         canceled = {part.vm for part in job.parts if part.phase is JobPhase.CANCELED}
-        return replace(harm, vms=self._harm.vms).filter_vms(lambda entry: self._still_counts(entry, canceled))
+        never_begun = {part.vm for part in job.canceled_rows if part.task is None or part.task.started_ns is None}
+        harm = replace(harm, vms=self._harm.vms)
+        harm = harm.filter_vms(lambda entry: not (entry.is_part_of_job and entry.vm in never_begun))
+        return harm.filter_vms(lambda entry: self._still_counts(entry, canceled))
 
     def _still_counts(self, entry: VmHarm, canceled: set[VmId | None]) -> bool:
         phase = self._job.phase
@@ -109,6 +113,8 @@ class SentHarm(QObject):
             return not (is_blackout and entry.vm in canceled)
         if is_blackout:
             return False  # The result has the blackouts as they really were.
+        if entry.full_volume is not None and (phase is JobPhase.FAILED or entry.vm in self._seen_down):
+            return True  # The other guests of a full volume only pause when they next write.
         return phase is JobPhase.DONE or entry.began_ns <= (self._job.times.ended_ns or 0)
 
     def _note_returns(self) -> None:

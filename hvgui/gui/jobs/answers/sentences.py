@@ -6,9 +6,19 @@ from typing import Any
 from msgspec.structs import replace
 
 from hvgui.cluster.records.tasks import Task, TaskState
-from hvgui.cluster.results.brief import NO_SUBJECT, PENDING, WHY, Brief, Detail, Figure, Remark, brief_of
+from hvgui.cluster.results.brief import (
+    NO_SUBJECT,
+    PENDING,
+    WHY,
+    Brief,
+    Detail,
+    Figure,
+    Remark,
+    add_lasting_warnings,
+    brief_of,
+)
 from hvgui.cluster.results.harm import NOT_FORECAST
-from hvgui.cluster.results.harm_answer import remark_with, with_quiet_line
+from hvgui.cluster.results.harm_answer import few_names, remark_with, with_quiet_line
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.slow_disks import SLOW_DISKS
 from hvgui.cluster.values.units import format_bytes
@@ -16,7 +26,7 @@ from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.model.job_forecast import JobForecast
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.forecasts.answers.finding_remarks import caveats_of
 from hvgui.requests.core.problems import Problem, blockers
 
@@ -93,7 +103,19 @@ def unfinished_answer(job: Job[Any], later_tasks: Sequence[Task] = ()) -> Brief:
     if len(job.parts) == 1 and remarks:
         return Brief(remarks[0].text, remarks[0].rating)
     done = tr("{done} of {count} have succeeded.", done=len(job.parts) - len(remarks), count=len(job.parts))
-    return brief_of(done, NEUTRAL, remarks)
+    canceled = [part.vm_name for part in unfinished if part.phase is JobPhase.CANCELED]
+    if len(job.parts) == 1 or not all(canceled):
+        return brief_of(done, NEUTRAL, remarks)
+    return result_of_rows(done, canceled, (remark for remark in remarks if remark.rating is not NEUTRAL))
+
+
+def result_of_rows(headline: str, canceled_names: Sequence[str], failures: Iterable[Remark]) -> Brief:
+    """Return the last card of several rows that haven't all succeeded. Each row says how its own work has ended."""
+    outcome = ""
+    if canceled_names:
+        templates = ("The row of {vms} was canceled.", "The rows of {vms} were canceled.")
+        outcome = counted(len(canceled_names), *templates, vms=few_names(canceled_names))
+    return add_lasting_warnings(Brief(headline, NEUTRAL, outcome=outcome), failures)
 
 
 def end_text(part: JobPart) -> str:

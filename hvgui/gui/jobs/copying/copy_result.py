@@ -40,7 +40,7 @@ class ResultCaption(NamedTuple):
 
 def caption_result(job: Job[Any], dialog_title: str) -> ResultCaption:
     """Return the caption for what a job is asked to do, even if that is refused."""
-    requests = job.draft.requests or job.draft.wanted
+    requests = job.standing_requests if job.draft.requests else job.draft.wanted
     title = _describe_requests(job, requests) or dialog_title
     return ResultCaption(title, _describe_origin(job), list_chosen_settings(job.cluster, requests))
 

@@ -45,13 +45,16 @@ class JobGraph(QWidget):
     def __init__(self, job: Job[Any], parent: QWidget | None = None, *, plot_height: int = MAIN_PLOT_HEIGHT) -> None:
         """`plot_height`: the least that a single lane gets."""
         super().__init__(parent)
-        self._plot_height = plot_height
+        self.plot_height = plot_height
         self._job = job
         self._selected = ""
+        self.proposed_view = ""
+        """The name of the view that is shown in place of the first one, until the user selects another."""
         self._views: Sequence[GraphView] = ()
         self._buttons_basis: object = None
         """What the buttons were fitted to. Most frames don't change it."""
         self._pages: dict[GraphView, QWidget] = {}
+        self._leading_pages: set[str] = set()
         self.view: GraphView | None = None
         self.buttons: dict[str, QPushButton] = {}
         """By the name of their view."""
@@ -79,11 +82,13 @@ class JobGraph(QWidget):
         self._column = vbox(*parts, margins=0, spacing=_SPACING)
         self.setLayout(self._column)
 
-    def add_page(self, name: str, title: str, page: QWidget) -> None:
-        """Offer a widget in place of the graph, by a button behind those of the views."""
+    def add_page(self, name: str, title: str, page: QWidget, *, is_main: bool = False) -> None:
+        """Offer a widget in place of the graph. A main one has the first button and all the height."""
+        if is_main:
+            self._leading_pages.add(name)
         self._pages[GraphView(name, title, Quantity.BYTES, list)] = page
         page.hide()
-        self._column.addWidget(page, 1, Qt.AlignmentFlag.AlignTop)
+        self._column.addWidget(page, 1, Qt.AlignmentFlag(0) if is_main else Qt.AlignmentFlag.AlignTop)
 
     def keep_large(self) -> None:
         """Give even a single lane the height of a dialog's main graph. Two lanes can need more."""
@@ -107,9 +112,9 @@ class JobGraph(QWidget):
         """Offer these views, and draw one. `bands` are shown in any of them."""
         views = (*views, *self._pages)
         by_name = {view.name: view for view in views}
-        view = self.view = by_name.get(self._selected) or next(iter(views), None)
-        self._views = views
-        self._offer(views)
+        view = self.view = by_name.get(self._selected) or by_name.get(self.proposed_view) or next(iter(views), None)
+        self._views = sorted(views, key=lambda view: view.name not in self._leading_pages)
+        self._offer(self._views)
         is_shown = {page: one is view for one, page in self._pages.items()}
         is_shown[self.charts] = view is not None and view not in self._pages
         for widget in sorted(is_shown, key=is_shown.__getitem__):  # Both at once would make the dialog grow.
@@ -136,7 +141,7 @@ class JobGraph(QWidget):
         lanes = {self.chart: view.rows is None, self.rows: view.rows is not None, self.lower_chart: not is_alone}
         for lane in sorted(lanes, key=lanes.__getitem__):
             lane.setVisible(lanes[lane])
-        self.chart.set_min_plot_height(self._plot_height if is_alone else _PAIRED_PLOT_HEIGHT)
+        self.chart.set_min_plot_height(self.plot_height if is_alone else _PAIRED_PLOT_HEIGHT)
         self.chart.show_time_ruler(is_shown=is_alone)
         self.rows.has_time_ruler = is_alone
         self.chart.counts_from_start = self.lower_chart.counts_from_start = view.counts_from_start

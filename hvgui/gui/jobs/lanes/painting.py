@@ -1,5 +1,6 @@
 """Paints the lanes that are in view, with their legend and their time axis."""
 
+import math
 from collections.abc import Sequence
 from typing import NamedTuple
 
@@ -109,8 +110,13 @@ class LanePainter:
         inks = self._inks
         width = _TICK_LINES * inks.line
         start_seconds = now_seconds if began_seconds is None else began_seconds
+        free_x = -math.inf
         for seconds, label in self._ticks(began_seconds, now_seconds):
             text = with_short_marks(marked(label, is_assumed and seconds > start_seconds))
+            half_width = text_width(inks.small, text) / 2
+            if self._x_of(seconds) - half_width < free_x:
+                continue  # A narrow lane has no room for all labels.
+            free_x = self._x_of(seconds) + half_width + _GAP / 2
             place = QRectF(self._x_of(seconds) - width, self.plot.bottom() + 2, 2 * width, inks.line)
             write(self._painter, place, text, inks.small, inks.muted, CENTER)
 

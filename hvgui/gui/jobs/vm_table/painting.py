@@ -20,7 +20,6 @@ ICON_PIXELS = 16
 BEFORE_TEXT = ICON_PIXELS + GAP
 """The room for an icon or a check box."""
 _MAX_TEXT_SHARE = 0.28
-_MAX_LINK_SHARE = 0.5
 _MIN_LANE_SHARE = 0.1
 _WRAPPED = int(LEFT) | int(Qt.TextFlag.TextWordWrap)
 
@@ -49,8 +48,7 @@ def share_width(columns: Sequence[TableColumn], wanted: Sequence[int], width: in
     of_texts = [0 if entry.column.share else own for entry, own in zip(columns, wanted, strict=True)]
     room = (1 - _MIN_LANE_SHARE) * width
     limit = int(_MAX_TEXT_SHARE * width)
-    # Half of a cure would lack its size.
-    link_width = min(of_texts[-1], _MAX_LINK_SHARE * width)
+    link_width = of_texts[-1]  # Half of a cure would lack its size.
     room -= link_width
     of_texts[-1] = 0
     if sum(min(limit, own) for own in of_texts) > room:
@@ -88,6 +86,8 @@ class RowLook(NamedTuple):
     """None: the row can't be steered."""
     has_target_menu: bool
     is_pinned: bool
+    is_marked: bool = False
+    """Whether the user points at its block."""
 
 
 class RowPlaces(NamedTuple):
@@ -110,7 +110,7 @@ class RowPlaces(NamedTuple):
         if not row.reason:
             return self.cell(Content.LINK)
         place = self.whole.adjusted(0, 0, -GAP, 0)
-        place.setLeft(place.right() - min(text_width(inks.body, text) + 2, 0.3 * place.width()))
+        place.setLeft(place.right() - text_width(inks.body, text) - 2)
         return place
 
     def reason(self, inks: CardStyle, row: VmRow) -> QRectF:
@@ -164,7 +164,9 @@ class RowPainter:
         if self._look.is_selected:
             self._painter.fillRect(whole, QColor(inks.scheme.selected))
         self._painter.fillRect(QRectF(whole.left(), whole.bottom() - 1, whole.width(), 1), inks.border)
-        if self._look.has_focus:
+        if self._look.is_marked:
+            box(self._painter, whole, 0, faded(inks.accent, 0.08), inks.accent, 2)
+        elif self._look.has_focus:
             box(self._painter, whole, 0, None, inks.accent)
 
     def _paint_icon(self, icon: Drawing, left: float) -> None:

@@ -26,10 +26,16 @@ def place_targets(options: Iterable[VolumeOption]) -> Iterator[TargetOption[Stor
 def cure_for_space(
     context: CommandContext, full: StoragePlace, other: StoragePlace | None, use: Callable[[StoragePlace], None]
 ) -> Offer | None:
-    """Return the offer to `use` another place for this VM alone, or else to extend the full one."""
+    """Return the offer to `use` another place for this VM alone, or else to extend the full one.
+
+    If the `other` is the `full` one, the VM fits there, and only Best for each has left it out.
+    """
     cluster: Cluster = context.cluster
     if other is not None and other.exists_in(cluster):
-        return Offer(tr("Use {volume}", volume=other.name_in(cluster)), partial(use, other))
+        return Offer(
+            tr("Use {volume} anyway" if other == full else "Use {volume}", volume=other.name_in(cluster)),
+            partial(use, other),
+        )
     if full.is_local or not full.exists_in(cluster):
         return None
     step = extending(cluster, full)

@@ -13,6 +13,7 @@ from hvgui.cluster.rules.vms.vm_lookup import namesakes_in
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.jobs.answers.unknowns import Offer
 from hvgui.gui.jobs.lanes.stretches import Stretch
+from hvgui.gui.space.room import RoomPlace
 from hvgui.requests.core.request import vm_name
 
 type Painting = Callable[[QPainter, QRectF], None]
@@ -45,6 +46,8 @@ class TargetOption[T](NamedTuple):
     value: T
     text: str
     why_not: str = ""
+    place: RoomPlace | None = None
+    """The bar that stands for it, unless the `value` is that."""
 
 
 class VmRow(NamedTuple):

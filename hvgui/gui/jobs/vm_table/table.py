@@ -1,8 +1,9 @@
 """The table that a dialog shows: the rows above their time axis, with their menus."""
 
-from collections.abc import Callable, Hashable, Iterable, Sequence
+import math
+from collections.abc import Callable, Collection, Hashable, Iterable, Sequence
 from functools import partial
-from typing import Any
+from typing import Any, cast
 
 from PySide6.QtCore import QEvent, QObject, QPoint, QRect, QSize, Qt, Signal
 from PySide6.QtGui import QContextMenuEvent, QKeyEvent, QKeySequence, QPainter, QPaintEvent, QResizeEvent
@@ -67,7 +68,11 @@ class VmTable[K: Hashable](Graph, QWidget):
         """Whether the job, and not the user, is changing the selection."""
         self._wanted_widths = [0] * len(self.model.columns)
         self._drawn: object = None
-        self._followed_number = 0
+        self._followed_key: K | None = None
+        self._troubled: dict[K, int] = {}
+        """The rows that come first, with their places."""
+        self._steered_from: QWidget | None = None
+        """What had the focus when the user last changed a row."""
         self.setLayout(vbox(self.view, margins=0))
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Preferred)
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
@@ -81,7 +86,7 @@ class VmTable[K: Hashable](Graph, QWidget):
         self.view.targets_wanted.connect(self._open_targets)
         self.view.menu_wanted.connect(self._open_menu)
         if steering is not None:
-            steering.changed.connect(self._update_all)
+            steering.changed.connect(self._on_steered)
             job.started_over.connect(self._untick_finished)
 
     # What the job says
@@ -94,8 +99,9 @@ class VmTable[K: Hashable](Graph, QWidget):
         now_ns: int | None = None,
         span: tuple[float, float] | None = None,
         is_assumed: bool = False,
+        troubled: Iterable[K] = (),
     ) -> None:
-        """Show the rows as they are now. The selected one stays selected.
+        """Show the rows as they are now, beginning with the `troubled` ones. The selected one stays selected.
 
         `now_ns`: the moment from which a draft's lanes count. Without a `span`, the axis fits the rows in view.
         """
@@ -111,12 +117,59 @@ class VmTable[K: Hashable](Graph, QWidget):
         self.view.has_target_menus = self.list_targets is not None
         self.view.setAccessibleDescription("" if steering is None else tr(_ABOUT_KEYS))
         self._is_showing = True
-        self.model.show_rows(keys, row_of)
+        is_reordered = self._take_troubled(troubled)
+        if self._troubled:
+            numbers = sorted(range(len(keys)), key=lambda number: self._troubled.get(keys[number], math.inf))
+            self.model.show_rows([keys[number] for number in numbers], lambda at: row_of(numbers[at]))
+        else:
+            self.model.show_rows(keys, row_of)
         self._is_showing = False
+        if is_reordered:
+            self.view.scrollToTop()
         if current is not None:
             self.select(current)
         self._fit_height()
         self._draw()
+
+    @property
+    def is_order_kept(self) -> bool:
+        """Whether the job runs, or the user is steering: until the focus goes on to the form."""
+        if self._job.phase is not JobPhase.DRAFTING:
+            return True
+        return self._focused in (self.view, self._steered_from)
+
+    @property
+    def _focused(self) -> QWidget:
+        focused = cast("QWidget | None", self.window().focusWidget())
+        return self if focused is None else focused
+
+    def _take_troubled(self, troubled: Iterable[K]) -> bool:
+        """Return whether the order changes. Trouble that only a forecast tells stays until the next one is there."""
+        job = self._job
+        if self.is_order_kept and self.model.keys:
+            return False
+        self._steered_from = None
+        if job.draft.is_checking or job.forecast.is_coming:
+            troubled = (*troubled, *self._troubled)
+        places = {key: place for place, key in enumerate(dict.fromkeys(troubled))}
+        is_other = places != self._troubled
+        self._troubled = places
+        return is_other
+
+    def _on_steered(self) -> None:
+        steering = self._steering
+        is_steered = steering is not None and bool(steering.pinned or steering.unticked)
+        self._steered_from = self._focused if is_steered else None
+        self._update_all()
+
+    def can_change_target(self, key: K) -> bool:
+        """Return whether the user can give a row another target now."""
+        return key in self.model.keys and self.view.has_target_menu(self.model.keys.index(key))
+
+    def mark(self, keys: Collection[K]) -> None:
+        """Mark the rows of the block that the user points at."""
+        self.view.marked_keys = keys
+        self.view.viewport().update()
 
     @property
     def current_key(self) -> K | None:
@@ -124,21 +177,25 @@ class VmTable[K: Hashable](Graph, QWidget):
         number = self.view.currentIndex().row()
         return self.model.keys[number] if number >= 0 else None
 
-    def select(self, key: K) -> None:
-        """Select a row, if there is one with this key, without `selected`. It doesn't scroll under the pointer."""
+    def select(self, key: K, *, scrolls: bool = False) -> None:
+        """Select a row, if there is one with this key, without `selected`.
+
+        Unless it `scrolls`, rows with trouble stay in view. It never scrolls under the pointer.
+        """
         if key == self.current_key or key not in self.model.keys:
             return
         self._is_showing = True
-        self.view.setAutoScroll(not self.view.underMouse())
+        keeps_top = bool(self._troubled) and self._job.phase is JobPhase.DRAFTING and not scrolls
+        self.view.setAutoScroll(not self.view.underMouse() and not keeps_top)
         self.view.setCurrentIndex(self.model.index(self.model.keys.index(key), 0))
         self.view.setAutoScroll(True)
         self._is_showing = False
 
-    def follow(self, number: int) -> None:
+    def follow(self, key: K) -> None:
         """Scroll to the row whose work has begun last. Under the pointer, Cancel could then hit another VM."""
-        if number != self._followed_number and not self.view.underMouse() and not self.view.hasFocus():
-            self._followed_number = number
-            self.view.scrollTo(self.model.index(number, 0))
+        if key != self._followed_key and not self.view.underMouse() and not self.view.hasFocus():
+            self._followed_key = key
+            self.view.scrollTo(self.model.index(self.model.keys.index(key), 0))
 
     def rows(self) -> list[VmRow]:
         """Return all rows, including those out of view."""
@@ -256,7 +313,7 @@ class VmTable[K: Hashable](Graph, QWidget):
         steering = self.model.steering
         if steering is None or self.list_targets is None:
             return
-        for value, text, why_not in (TargetOption(None, tr("Automatic")), *self.list_targets(key)):
+        for value, text, why_not, _ in (TargetOption(None, tr("Automatic")), *self.list_targets(key)):
             action = menu.addAction(escape_mnemonic(text), partial(steering.pin, key, value))
             action.setCheckable(True)
             action.setChecked(value == steering.pinned.get(key))

@@ -1,6 +1,6 @@
 """The Qt view of the table: its heading, and what the mouse and the keys do in its rows."""
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Collection, Hashable, Sequence
 from typing import Any
 
 from PySide6.QtCore import QPoint, QRect, QRectF, QSize, Qt, Signal
@@ -42,6 +42,7 @@ class VmTableView[K: Hashable](QTreeView):
         self.forecast_name = ""
         self.has_target_menus = False
         self.is_for_picture = False
+        self.marked_keys: Collection[K] = ()
         self._pressed: tuple[K, Content | None] | None = None
         self.setHeader(_Heading(self))
         self.setModel(model)
@@ -94,6 +95,7 @@ class VmTableView[K: Hashable](QTreeView):
             is_ticked=None if steering is None else self.rows.is_ticked(number),
             has_target_menu=self.has_target_menu(number),
             is_pinned=steering is not None and self.rows.keys[number] in steering.pinned,
+            is_marked=self.rows.keys[number] in self.marked_keys,
         )
         painter.save()
         row_painter = RowPainter(painter, self.inks, self.places_in(option.rect), self.rows.row(number), look)

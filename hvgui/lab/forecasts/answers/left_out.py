@@ -38,6 +38,11 @@ def left_out_warnings(cluster: Cluster, refused: Iterable[RefusedPart], *, is_ov
     return warnings
 
 
+def left_out_names(cluster: Cluster, refused: Iterable[RefusedPart]) -> list[str]:
+    """Return the name of each VM that is left out."""
+    return [_name_of(cluster, part) for part, _ in refused]
+
+
 def _name_of(cluster: Cluster, part: Request | VmId | str) -> str:
     if isinstance(part, Request):
         return part.object_name(cluster)

@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import growth_at_start, memory_file_volume
 from hvgui.cluster.results.afterward import AfterwardAnswer, days_by_place_name
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place, put_used_bytes
@@ -11,6 +12,7 @@ from hvgui.cluster.values.ids import VolumeId
 from hvgui.engine.procedures.migration.storage_migration import StorageMigration
 from hvgui.engine.procedures.vms.import_and_clone import ImportProcedure
 from hvgui.engine.state.world import World
+from hvgui.requests.checks.storage.joint_space import is_on_space, outgrown_together, space_topic, warnings_on_space
 from hvgui.requests.checks.storage.volume_choice import SpaceConcern
 from hvgui.requests.core.problems import FILLS_VOLUME, LITTLE_ROOM, Problem
 from hvgui.requests.core.request import Request
@@ -18,7 +20,6 @@ from hvgui.requests.migration.storage_migration import MoveStorage, unreserved_b
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 
 _SHARE_CODES = (LITTLE_ROOM, FILLS_VOLUME)
-_SPACE_CODES = (*_SHARE_CODES, "overcommitted")
 
 
 class SpaceOfAll(NamedTuple):
@@ -52,7 +53,7 @@ def check_beside_late_files(world: World, request: Request) -> SpaceOfAll:
     cluster = world.cluster.fork()
     for place, more_bytes in changes.items():
         put_used_bytes(cluster, place, more_bytes)
-    warnings = [problem for problem in request.check(cluster) if problem.code in _SPACE_CODES]
+    warnings = [problem for problem in request.check(cluster) if is_on_space(problem)]
     return SpaceOfAll(warnings, {place.name_in(cluster) for place, more_bytes in changes.items() if more_bytes < 0})
 
 
@@ -61,11 +62,11 @@ def with_space_of_all(problems: Sequence[Problem], of_last: Sequence[Problem], s
 
     `of_last`: those of the problems that the last request has had. Only there is a missing warning a good sign.
     """
-    of_all = {_topic_of(warning): warning for warning in space.warnings}
+    of_all = {space_topic(warning): warning for warning in space.warnings}
     doubted = (problem for problem in of_last if problem.code in _SHARE_CODES and problem.subject in space.relieved)
-    gone = {_topic_of(problem) for problem in doubted} - of_all.keys()
-    kept = (problem for problem in problems if _topic_of(problem) not in gone)
-    replaced = (of_all.get(_topic_of(problem), problem) for problem in kept)
+    gone = {space_topic(problem) for problem in doubted} - of_all.keys()
+    kept = (problem for problem in problems if space_topic(problem) not in gone)
+    replaced = (of_all.get(space_topic(problem), problem) for problem in kept)
     return list(dict.fromkeys((*replaced, *space.warnings)))
 
 
@@ -80,11 +81,6 @@ def with_days_of_trial(problems: Sequence[Problem], answers: Sequence[AfterwardA
     ]
 
 
-def _topic_of(problem: Problem) -> tuple[str, str]:
-    """The code of a place that is nearly full changes with its share."""
-    return LITTLE_ROOM if problem.code in _SHARE_CODES else problem.code, problem.subject
-
-
 def _list_late_changes(world: World) -> Iterator[tuple[StoragePlace, int]]:
     cluster = world.cluster
     for work in world.procedures.values():
@@ -95,3 +91,10 @@ def _list_late_changes(world: World) -> Iterator[tuple[StoragePlace, int]]:
             vm = cluster.vms[work.vm]
             if (place := memory_file_place(cluster, vm)) is not None:
                 yield place, growth_at_start(cluster.profile, vm)
+
+
+def with_sums_of_all(problems: Sequence[Problem], before: Cluster, after: Cluster) -> list[Problem]:
+    """Return the problems of several rows with one warning of a kind on each place, which counts them all."""
+    of_all = warnings_on_space((*problems, *outgrown_together(before, after)))
+    kept = (of_all[space_topic(problem)] if is_on_space(problem) else problem for problem in problems)
+    return list(dict.fromkeys((*kept, *of_all.values())))

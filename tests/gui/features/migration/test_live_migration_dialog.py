@@ -522,7 +522,8 @@ def test_unblocked_vms_of_a_selection_can_migrate(dialogs_of: Callable[[ClusterR
     dialog = context.open(vms=2)
     context.judge()
     assert (dialog.buttons.main.text(), _answer(dialog)[1]) == ("&Migrate 1 of 2", "warning")
-    assert _times_shown(dialog, "No node can host VM01") == 1, "although another VM is selected"
+    assert _times_shown(dialog, "VM01 is left out") == 1
+    assert dialog.several_vms.table.rows()[0].reason == "NODE3 isn't a possible owner of VM01."
     dialog.job.send()
     assert [request.vm for request, _ in context.session.asked] == [0]
 

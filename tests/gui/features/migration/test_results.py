@@ -169,7 +169,7 @@ def test_failed_migration_has_nothing_to_compare() -> None:
 def test_vms_that_are_on_the_target_already_are_counted() -> None:
     task = msgspec.structs.replace(live_task(), state=TaskState.SUCCEEDED)
     brief = several_before((task,), Headcount(3, 1, already_there=2), NO_HARM)
-    assert brief.outcome == "This moves 1 VM. 2 are already on that node."
+    assert brief.outcome == "2 VMs are already on that node."
 
 
 def test_vms_that_are_off_have_no_clients_and_no_blackout() -> None:

@@ -2,12 +2,10 @@
 
 from collections.abc import Iterator
 
-import numpy as np
-
 from hvgui.cluster.records.storage import VolumeState
-from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room
+from hvgui.cluster.rules.storage.volume_space import known_room
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.values.units import format_bytes, in_seconds
+from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.space.space_parts import SpacePartKind
@@ -22,12 +20,11 @@ def drawn_pairs(dialog: JobDialog) -> Iterator[Pair]:
         return
     yield from _of_space_bars(dialog)
     if type(dialog.job).__name__ == "MemoryJob":
-        yield from _of_guest_and_node(dialog)
+        yield from _of_guest(dialog)
 
 
 def listed_pairs(dialog: JobDialog) -> Iterator[Pair]:
     yield from _of_volumes(dialog)
-    yield from _of_refusal(dialog)
     if type(dialog.job).__name__ == "AddDiskJob" and is_settled(dialog) and not is_imported(dialog.job.cluster):
         yield from _of_space_for_disks(dialog)
 
@@ -69,20 +66,6 @@ def _of_volumes(dialog: JobDialog) -> Iterator[Pair]:
             yield Pair("a volume's card", [name, shown], [volume.name, figure])
 
 
-def _of_refusal(dialog: JobDialog) -> Iterator[Pair]:
-    cluster = dialog.job.cluster
-    if is_imported(cluster):
-        return
-    free = {node.name: cluster.free_bytes_on(node.id) for node in cluster.nodes.values()}
-    free |= {volume.name: known_room(cluster, StoragePlace(volume.id)) for volume in cluster.volumes.values()}
-    for bars in visible(dialog, "RoomBars"):
-        # The one that refuses counts what the job's VMs have there, or take.
-        counts_vms = len(dialog.job.vms) > 1 or type(dialog.job).__name__ in ("MemoryJob", "ImportJob")
-        for candidate in bars.candidates[counts_vms:]:
-            if candidate.name in free:
-                yield Pair("the room beside a refusal", candidate.free_bytes, max(0, free[candidate.name]), 0.01)
-
-
 def _of_space_for_disks(dialog: JobDialog) -> Iterator[Pair]:
     cluster = dialog.job.cluster
     disks = [disk for task in tasks_of(dialog) if task.added_disks for disk in task.added_disks.created]
@@ -95,17 +78,11 @@ def _of_space_for_disks(dialog: JobDialog) -> Iterator[Pair]:
                 new_bytes = sum(disk.file_bytes for disk in disks if disk.volume == volume.id)
                 with_job, without_job = (points[0][1] for _, points in chart._curves[1:3])
                 yield Pair("the space without the job", without_job, volume.used_bytes, _GROWTH_SHARE)
-                if not chart.fully_grown:
-                    yield Pair("the space with the job", with_job, volume.used_bytes + new_bytes, _GROWTH_SHARE)
-                    continue
-                # A small new file is lost in what the guests write meanwhile, but its band isn't.
-                whole_bytes = sum(disk.size_bytes for disk in dialog.job.added.created if disk.volume == volume.id)
-                expected_bytes = max(with_job, min(volume.used_bytes + whole_bytes, chart.limit))
-                yield Pair("the space with full files", chart.fully_grown[0][1], expected_bytes, _GROWTH_SHARE)
+                yield Pair("the space with the job", with_job, volume.used_bytes + new_bytes, _GROWTH_SHARE)
 
 
-def _of_guest_and_node(dialog: JobDialog) -> Iterator[Pair]:
-    """The column of the guest and the stack of its node."""
+def _of_guest(dialog: JobDialog) -> Iterator[Pair]:
+    """The column of the guest."""
     job = dialog.job
     graphs = dialog.graphs
     sample = dialog.bridge.latest
@@ -118,13 +95,3 @@ def _of_guest_and_node(dialog: JobDialog) -> Iterator[Pair]:
         yield Pair("the guest's memory", shares.assigned_bytes, float(sample.vm_memory_bytes[vm.id]))
         yield Pair("the guest's balloon", shares.balloon_bytes, float(sample.vm_memory_balloon_bytes[vm.id]))
         yield Pair("the guest's demand", shares.demand_bytes, float(sample.vm_memory_demand_bytes[vm.id]))
-    if graphs.node_chart.isVisible():
-        free_bytes = job.cluster.free_bytes_on(vm.owner)
-        yield Pair("the node's free memory", graphs._available.text(), format_bytes(max(0, free_bytes)))
-        layers = [curve.measured for curve in graphs.node_chart.curves if curve.stacked]
-        # The records can be a second ahead of the sample.
-        vms = [other for other in job.cluster.vms.values() if other.id < len(sample.vm_memory_bytes)]
-        is_sampled = all(other.assigned_bytes == sample.vm_memory_bytes[other.id] for other in vms)
-        if is_sampled and all(len(times) for times, _ in layers):
-            used_bytes = sum(float(np.interp(in_seconds(sample.time_ns), *layer)) for layer in layers)
-            yield Pair("the node's stack", used_bytes, job.cluster.nodes[vm.owner].memory_bytes - free_bytes, 0.02)

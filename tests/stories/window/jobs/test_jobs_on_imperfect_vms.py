@@ -92,7 +92,7 @@ def test_node_that_is_down_has_no_available_memory(qtbot, grove, opened):
     assert "free on" in dialog.answer.brief.figures_text
     dialog.bridge.submit_all((CrashNode(grove.vm("WEB").owner),), starts_clock=True)
     qtbot.waitUntil(lambda: "free on" not in dialog.answer.brief.figures_text)
-    assert dialog.graphs.node_bar.isHidden()
+    assert dialog.graphs.node_bar.bars[0].free_bytes is None
 
 
 def test_runbook_names_unfinished_steps_and_quotes_its_own_name(qtbot, furnished, grove, tmp_path):

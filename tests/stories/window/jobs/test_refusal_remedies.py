@@ -48,6 +48,10 @@ def _open(app, command):
     return visible_widget(app, JobDialog)
 
 
+def _bars(dialog):
+    return [(bar.name, bar.free_bytes, bar.excess_bytes) for bar in dialog.refusal.room.bars]
+
+
 def _wait_for(qtbot, dialog, words):
     def has_them():
         assert words in dialog.answer.brief.sentence
@@ -154,7 +158,7 @@ def test_migration_without_memory_has_a_bar_for_each_node_and_makes_room(qtbot, 
     app.window.services.ask_migration((VM,), TaskKind.LIVE_MIGRATION, NodeId(1))
     dialog = visible_widget(app, JobDialog)
     _wait_for(qtbot, dialog, "NODE2 has too little memory")
-    assert dialog.refusal.bars.candidates == [("NODE2", 16 * GIB, 6 * GIB), ("NODE3", 16 * GIB, 10 * GIB)]
+    assert _bars(dialog) == [("NODE2", 6 * GIB, 10 * GIB), ("NODE3", 10 * GIB, 0)]
     _follow_cure(qtbot, app, dialog, dialog.banner.remedy_button, "Migrate VM01 to NODE1 first...")
 
 
@@ -186,11 +190,11 @@ def test_one_of_several_vms_that_fits_nowhere_has_its_bars_when_selected(qtbot, 
     app.window.services.ask_migration((VM, VmId(4)), TaskKind.LIVE_MIGRATION, None)
     dialog = visible_widget(app, JobDialog)
     qtbot.waitUntil(dialog.several_vms.overview.isVisible)
-    dialog.several_vms.overview.picture.vm_opened.emit(VM)
+    dialog.several_vms.table.opened.emit(VM)
     qtbot.waitUntil(dialog.refusal.isVisible)
     _wait_for(qtbot, dialog, "No node has 16 GB free")
     qtbot.waitUntil(lambda: dialog.refusal.refused is not None)
-    assert len(dialog.refusal.bars.candidates) == 2
+    assert len(_bars(dialog)) == 2
     dialog.several_vms.show_all.click()
     qtbot.waitUntil(lambda: dialog.several_vms.overview.isVisible() and dialog.refusal.isHidden())
 
@@ -200,7 +204,7 @@ def test_more_memory_than_the_node_has_moves_the_vm_or_takes_less(qtbot, furnish
     dialog = _open(app, "vm.memory")
     dialog.form.startup.value = 16 * GIB
     _wait_for(qtbot, dialog, "NODE1 has too little memory")
-    assert [bar.missing_bytes for bar in dialog.refusal.bars.candidates] == [6 * GIB, -14 * GIB]
+    assert [bar.excess_bytes for bar in dialog.refusal.room.bars] == [6 * GIB, 0]
     assert dialog.refusal.other_link.text() == "Or: Use 10 GB"
     _follow_cure(qtbot, app, dialog, dialog.banner.remedy_button, "Migrate VM00 to NODE2 first...")
     assert dialog.form.startup.value == 16 * GIB
@@ -227,7 +231,7 @@ def test_copy_that_does_not_fit_extends_its_volume(qtbot, furnished):
     assert rows == {("It needs 604 GB, and Volume1 has 420 GB free.", "Extend...")}
     dialog.form["copy count"].value = 1
     _wait_for(qtbot, dialog, "Volume1 has too little space")
-    qtbot.waitUntil(lambda: dialog.refusal.bars.candidates == [("Volume1", 604 * GIB, 420 * GIB)])
+    qtbot.waitUntil(lambda: _bars(dialog) == [("Volume1", 420 * GIB, 184 * GIB)])
     _follow_cure(qtbot, app, dialog, dialog.banner.remedy_button, "Extend Volume1...")
 
 

@@ -17,7 +17,7 @@ from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.conditions.checked import fix_for
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.placing.migration_bookings import Migration
-from hvgui.requests.placing.migrations import MigrationChoices, PlannedMigration
+from hvgui.requests.placing.migrations import MigrationChoices, PlannedMigration, request_for
 
 
 class RowCures:
@@ -47,6 +47,9 @@ class RowCures:
         plan = self._job.draft.plans.get(vm)
         if choices is None or plan is None or not plan.problems or plan.is_there:
             return None
+        if plan.may_fit_anyway and plan.closest is not None:
+            label = tr("Use {node} anyway", node=node_name(self._job.cluster, plan.closest))
+            return Fix(label, instead=request_for(choices, plan.vm, plan.closest))
         if vm not in self._found:
             fix = self._for_refusal(choices, plan) if plan.is_blocked else self._for_warning(plan)
             changes_others = fix is not None and any(step.named_vm not in (vm, None) for step in fix.steps)

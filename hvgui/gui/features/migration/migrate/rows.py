@@ -1,6 +1,6 @@
 """What Migrate tells the table about each of several VMs."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.results.brief import OWN_WORDS, PENDING, Remark
@@ -12,10 +12,10 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
-from hvgui.gui.jobs.vm_table.rows import TargetOption, VmRow
+from hvgui.gui.jobs.vm_table.rows import Cell, Column, TargetOption, VmRow
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.moves.move import VmMove
-from hvgui.gui.moves.rows import row_of
+from hvgui.gui.moves.rows import move_columns, row_of
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.lack_of_room import LackOfMemory
 from hvgui.requests.core.problems import vm_names
@@ -87,9 +87,31 @@ def _add_part(move: VmMove, part: JobPart) -> None:
         move.status = Remark(rating, tr(text), "state", move.name)
 
 
+def migration_columns() -> list[Column]:
+    """Return the columns of all moves, and From. The VMs of a selection can be on any nodes."""
+    return [*move_columns(), Column(tr("From"))]
+
+
+def list_troubled(moves: Sequence[VmMove]) -> Iterator[VmId]:
+    """Yield the VMs that are left out, and then those that will fail, or whose clients will notice."""
+    yield from (move.vm for move in moves if move.status is not None and move.status.rating.is_trouble)
+    for move in moves:
+        if move.expected is not None and (move.expected.failure or move.expected.is_noticed):
+            yield move.vm
+
+
+def _source_name(job: MigrateJob, move: VmMove) -> str:
+    if move.task is not None:
+        return node_name(job.cluster, move.task.source)
+    vm = job.cluster.vms.get(move.vm)
+    return "" if vm is None else node_name(job.cluster, vm.owner)
+
+
 def migration_row(job: MigrateJob, move: VmMove, now_ns: int, names: Mapping[VmId, str]) -> VmRow:
     """Return the row of a move, with its Cancel and with the VM that takes it along."""
     row = row_of(move, job, now_ns, job.draft.kind)
+    memory, blackout, *_ = (*row.cells, Cell())
+    row = row._replace(cells=[memory, blackout, Cell(_source_name(job, move))])
     row = row._replace(takes_along=[vm for vm, leader in job.draft.leaders.items() if leader == move.vm])
     if (leader := job.draft.leaders.get(move.vm)) is not None:
         row = row._replace(why_ticked=_describe_leader(names[leader]))

@@ -295,11 +295,10 @@ def several_before(
     failures = [Remark(rating_of(task), will_fail(task.message), WILL_FAIL, NO_SUBJECT) for task in tally.stayed]
     if not tally.moved:
         return brief_of(tr("No VM will be migrated."), Rating.UNKNOWN, failures)
-    # It can follow a sentence that ends in a figure, so it doesn't begin with one.
-    outcome = counted(headcount.moving, "This moves {count} VM.", "This moves {count} VMs.")
+    outcome = ""
     if headcount.already_there:
-        words = ("{count} is already on that node.", "{count} are already on that node.")
-        outcome = f"{outcome} {counted(headcount.already_there, *words)}"
+        words = ("{count} VM is already on that node.", "{count} VMs are already on that node.")
+        outcome = counted(headcount.already_there, *words)
     if not tally.longest_seconds:  # They are all off, so they have no clients.
         quiet = Brief(tr("Nothing is interrupted"), Rating.GOOD, outcome=outcome)
         return with_remarks(replace(quiet, figures=(whole_time(tally.seconds, time_range),)), failures)

@@ -2,27 +2,35 @@
 
 from functools import partial
 
-from PySide6.QtCore import QObject
+from PySide6.QtCore import QObject, QSignalBlocker
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.values.ids import VmId
+from hvgui.gui.features.migration.migrate.claims import list_claims
 from hvgui.gui.features.migration.migrate.graphs import MigrationGraphs
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.page import MigratePage
 from hvgui.gui.features.migration.migrate.row_cures import RowCures
-from hvgui.gui.features.migration.migrate.rows import list_targets, migration_row, moves_of, vm_worth_showing
+from hvgui.gui.features.migration.migrate.rows import (
+    list_targets,
+    list_troubled,
+    migration_row,
+    moves_of,
+    vm_worth_showing,
+)
 from hvgui.gui.jobs.answers.unknowns import Offer
 from hvgui.gui.jobs.backends.backend import ButtonState
 from hvgui.gui.jobs.dialogs.button_row import show_button_state
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.vm_table.room_view import RoomView
 from hvgui.gui.jobs.vm_table.rows import VmRow, row_names
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.moves.move import VmMove
-from hvgui.gui.moves.view import MovesView
+from hvgui.gui.moves.stage import MovesStage
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, hbox, link_button, spring
+from hvgui.gui.widgets.controls import Label, enable_unless, hbox, link_button, spring
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.placing.migration_bookings import Migration
 
@@ -33,10 +41,10 @@ _MAX_ROWS_AT_ONCE = 200
 
 
 class SeveralVmsMode(QObject):
-    """The selected VM has one graph below the table. Its passes, or the picture of its refusal, are a click away."""
+    """Below the table are the nodes, or the selected VM's graph. Its passes, or its refusal, are a click away."""
 
     def __init__(
-        self, dialog: JobDialog[MigrateJob], page: MigratePage, overview: MovesView, graphs: MigrationGraphs
+        self, dialog: JobDialog[MigrateJob], page: MigratePage, overview: MovesStage, graphs: MigrationGraphs
     ) -> None:
         super().__init__(dialog)
         job = dialog.job
@@ -52,6 +60,12 @@ class SeveralVmsMode(QObject):
         self._rows_soon = DeferredCall("fill table of VMs", self, self._fill_table)
         self.overview = overview
         self.table = overview.table
+        self.room = RoomView(job, self.table)
+        overview.add_picture(self.room)
+        overview.chart_button.setChecked(True)
+        dialog.refusal.dim_only(graphs)
+        self._is_view_chosen = False
+        """Whether the user has chosen between the nodes and the graph."""
         self.cures = RowCures(job)
         self.show_all = link_button(tr("Back to all VMs"), "show all", self._show_all_vms)
         self._vm_title = Label(role="strong", name="opened vm")
@@ -65,8 +79,12 @@ class SeveralVmsMode(QObject):
 
         self.table.list_targets = partial(list_targets, job)
         self.table.cancel_wanted.connect(job.cancel_vm)
+        overview.switched.connect(self._keep_view)
         overview.switched.connect(dialog.redraw)
         overview.selected.connect(self._keep_vm)
+        overview.picture_button.clicked.connect(self._keep_view)
+        overview.chart_button.clicked.connect(self._keep_view)
+        self.room.row_chosen.connect(self._on_block_chosen)
         overview.opened.connect(self._open_vm)
         dialog.context.required_view.refreshed.connect(dialog.redraw_soon)
 
@@ -86,20 +104,42 @@ class SeveralVmsMode(QObject):
         if job.phase is JobPhase.DRAFTING:
             self._page.form.show_count_of_target(None if job.draft.is_checking else job.moving_count)
         if self._are_rows_due:
-            view.show_moves(moves_of(job, self._names), job.forecast_ns, self._row_of)
+            moves = moves_of(job, self._names)
+            view.show_moves(moves, job.forecast_ns, self._row_of, troubled=list_troubled(moves))
             self.table.select(job.shown_vm)
         elif self._dialog.isVisible() and not self._rows_soon.isActive():
             self._rows_soon.start()
+        self._propose_view()
         is_graph_wanted = view.name_graph(self._names[job.shown_vm]) or self.is_vm_opened
         for part in (self.table, view.switch):
             part.setVisible(not self.is_vm_opened)
         self._graphs.show_one_graph(None if self.is_vm_opened else view.switch.sizeHint())
-        if is_graph_wanted and has_graphs:
+        is_empty = job.phase is JobPhase.DRAFTING and job.draft.is_blocked(job.shown_vm) and not self.is_vm_opened
+        if is_graph_wanted and has_graphs and not is_empty:
             view.show_below(self._graphs)
         else:
-            view.show_below(view.picture)
-            view.draw_picture()
+            view.show_below(self.room)
+            self.room.show_claims(list_claims(job, view.moves), job.cluster.nodes)
+        enable_unless(view.chart_button, tr("This VM doesn't move.") if is_empty else "")
         self._show_vm_row()
+
+    def _propose_view(self) -> None:
+        """The nodes come first whenever room is the trouble, or the selected VM has no graph."""
+        job = self._job
+        view = self.overview
+        self.room.follow_draft()
+        if not self._is_view_chosen and job.phase is JobPhase.DRAFTING:
+            is_due = self.room.is_due or job.draft.is_blocked(job.shown_vm)
+            with QSignalBlocker(view.chart_button):
+                (view.picture_button if is_due else view.chart_button).setChecked(True)
+
+    def _keep_view(self) -> None:
+        self._is_view_chosen = True
+
+    def _on_block_chosen(self) -> None:
+        self._keep_view()
+        if (move := self.overview.current_move) is not None:
+            self._keep_vm(move)
 
     def _fill_table(self) -> None:
         self._are_rows_due = True

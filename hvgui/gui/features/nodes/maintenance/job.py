@@ -83,7 +83,7 @@ class MaintenanceDraft(Draft):
         del cluster
         return () if self.forecast is None else self.forecast.not_checked
 
-    def what_was_checked(self, cluster: Cluster) -> Detail:
+    def what_was_checked(self, cluster: Cluster, judged: Harm | None = None) -> Detail:
         del cluster
         if self.forecast is None:
             return Detail("", ())

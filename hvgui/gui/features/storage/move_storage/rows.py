@@ -7,11 +7,12 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.storage.move_storage.claims import list_claims
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.vm_table.places import cure_for_space, place_targets
 from hvgui.gui.jobs.vm_table.rows import Cell, Column, TargetOption, VmRow
-from hvgui.gui.jobs.vm_table.stage import TableStage
+from hvgui.gui.jobs.vm_table.stage import RoomOfRows, TableStage
 from hvgui.gui.jobs.vm_table.steering import Steering
 from hvgui.gui.jobs.vm_table.table import VmTable
 from hvgui.gui.style.translate import tr
@@ -30,13 +31,13 @@ class MoveRows:
         self._context = context
         self._job = job
         self._steering = steering
-        columns = [Column(tr("Size"))]
+        columns = [Column(tr("Needs"))]
         if job.source is not None:
             columns.append(Column(tr("Notes")))
         self.table = VmTable(job, columns, steering)
         self.table.list_targets = self._list_targets
         self.table.cancel_wanted.connect(self._cancel)
-        self.stage = TableStage(job, self.table)
+        self.stage = TableStage(job, self.table, tr("Volumes"))
         self._draft: Draft | None = None
         self._rows: Mapping[VmId, MoveRow] = {}
         self._vms: list[VmId] = []
@@ -49,7 +50,18 @@ class MoveRows:
             self._rows = job.draft.rows if isinstance(job.draft, MoveStorageDraft) else self._rows_of_moves()
             self._vms = list(self._rows)
         is_measured = job.written is not None
-        self.stage.draw(self._vms, self._row_of, job.views(), job.words, self._copied_bytes, is_measured=is_measured)
+        room = RoomOfRows(partial(list_claims, job, self._rows), map(StoragePlace, job.cluster.volumes))
+        refused = (vm for vm, row in self._rows.items() if row.is_refused)
+        self.stage.draw(
+            self._vms,
+            self._row_of,
+            job.views(),
+            job.words,
+            room,
+            self._copied_bytes,
+            is_measured=is_measured,
+            troubled=refused,
+        )
 
     def _rows_of_moves(self) -> dict[VmId, MoveRow]:
         """Moves that were confirmed without the dialog have no rows in their draft."""

@@ -49,8 +49,8 @@ class SeveralMoves(StorageMovesPlanning):
             return row._replace(target=target, reason="")
         if refusal.code in ALREADY_SO_CODES:
             return row._replace(target=target, reason=tr("Already there"))
-        # The user needs the target's menu to take back a choice.
-        row = row._replace(target=target if move.vm in self.steering.pinned else "", is_refused=True)
+        is_chosen = self.has_one_target or move.vm in self.steering.pinned
+        row = row._replace(target=target if is_chosen else "", is_refused=True)
         planned = self.places.get(move.vm)
         if planned is None or planned.lack is None:
             return row._replace(reason=refusal.message)

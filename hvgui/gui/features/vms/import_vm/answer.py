@@ -30,7 +30,7 @@ from hvgui.gui.features.vms.import_vm.identities import IdCard, IdChange, ShownC
 from hvgui.gui.features.vms.import_vm.job import ImportJob, place_of, switches_to_ask_for
 from hvgui.gui.features.vms.import_vm.times import forecast_times, result_times, running_times
 from hvgui.gui.jobs.answers.figures import copy_figures, mark_as_minimum, space_figures, speed_figures
-from hvgui.gui.jobs.answers.sentences import with_explanations, without_duration
+from hvgui.gui.jobs.answers.sentences import result_of_rows, with_explanations, without_duration
 from hvgui.gui.jobs.graphs.storage_contention import is_load_known
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.real_writing.answer import describe_writing
@@ -278,7 +278,7 @@ def _while_running(job: ImportJob) -> Brief:
     else:
         sentence = tr("Starting {vms} on {nodes}", vms=vms, nodes=nodes)
         quiet_line = tr("The files are ready.")
-    answer = brief_of(sentence, Rating.IN_PROGRESS, _failures(job)[:1], figures=figures[:_MAX_FIGURES])
+    answer = brief_of(sentence, Rating.IN_PROGRESS, _troubles(job)[:1], figures=figures[:_MAX_FIGURES])
     return replace(answer, outcome=answer.outcome or quiet_line)
 
 
@@ -311,12 +311,18 @@ def _after_a_bad_end(job: ImportJob) -> Brief:
     failures = _failures(job)
     if not failures:
         return Brief(tr("It isn't known how the import has ended."))
-    outcome = ""
-    if len(job.parts) > 1:
-        outcome = tr("{done} of {all} succeeded.", done=len(job.parts) - len(failures), all=len(job.parts))
-    if len(failures) > 1 and job.phase is JobPhase.CANCELED:
-        return Brief(tr("{count} copies were canceled", count=len(failures)), NEUTRAL, outcome=outcome)
-    return Brief(failures[0].text, failures[0].rating, outcome=outcome)
+    if len(job.parts) == 1:
+        return Brief(failures[0].text, failures[0].rating)
+    made_count = job.parts.count_in(JobPhase.DONE)
+    headline = tr("{done} of {all} VMs were added", done=made_count, all=len(job.parts))
+    canceled = [new.name for new in job.new_vms if new.phase is JobPhase.CANCELED]
+    lasting = job.lasting_warnings() if made_count else []
+    return result_of_rows(headline, canceled, (*_troubles(job), *lasting))
+
+
+def _troubles(job: ImportJob) -> list[Remark]:
+    """That a copy was canceled is up to its row."""
+    return [failure for failure in _failures(job) if failure.rating is not NEUTRAL]
 
 
 def _failures(job: ImportJob) -> list[Remark]:

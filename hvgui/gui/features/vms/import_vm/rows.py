@@ -9,13 +9,14 @@ from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.imports.copy_plan import CopyPlan, CopyRow, CopyTarget, PlannedCopy
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.vms.import_vm.claims import list_claims
 from hvgui.gui.features.vms.import_vm.job import ImportedVm, ImportJob, place_of
 from hvgui.gui.jobs.graphs.course import JobWords
 from hvgui.gui.jobs.graphs.views import GraphView
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.vm_table.places import cure_for_space, place_targets
 from hvgui.gui.jobs.vm_table.rows import Cell, Column, TargetOption, VmRow
-from hvgui.gui.jobs.vm_table.stage import TableStage
+from hvgui.gui.jobs.vm_table.stage import RoomOfRows, TableStage
 from hvgui.gui.jobs.vm_table.steering import Steering
 from hvgui.gui.jobs.vm_table.table import VmTable
 from hvgui.gui.model.labels.vms import node_name
@@ -32,10 +33,10 @@ class CopyRows:
         self._context = context
         self._job = job
         self._steering = steering
-        self.table = VmTable(job, (Column(tr("Size")),), steering)
+        self.table = VmTable(job, (Column(tr("Needs")),), steering)
         self.table.list_targets = self._list_targets
         self.table.cancel_wanted.connect(self._cancel)
-        self.stage = TableStage(job, self.table)
+        self.stage = TableStage(job, self.table, tr("Room"), "{count} copies")
         self._plan: CopyPlan | None = None
         self._by_name: list[CopyRow] = []
 
@@ -48,8 +49,18 @@ class CopyRows:
         rows = self._by_name
         numbers = [row.number for row in rows]
         is_measured = self._job.written is not None
+        cluster = self._job.cluster
+        room = RoomOfRows(partial(list_claims, self._job), (*map(StoragePlace, cluster.volumes), *cluster.nodes))
+        refused = (row.number for row in rows if row.copy is not None and blockers(row.copy.problems))
         self.stage.draw(
-            numbers, lambda at: self._row_of(rows[at]), views, words, self._size_of, is_measured=is_measured
+            numbers,
+            lambda at: self._row_of(rows[at]),
+            views,
+            words,
+            room,
+            self._size_of,
+            is_measured=is_measured,
+            troubled=refused,
         )
 
     @property
@@ -88,7 +99,7 @@ class CopyRows:
 
     def _refused(self, shown: VmRow, copy: PlannedCopy) -> VmRow:
         shown = shown._replace(reason=copy.reason, rating=Rating.WARNING)
-        if copy.number in self._steering.pinned:  # The user needs the target's menu to take back a choice.
+        if copy.number in self._steering.pinned or not self._job.draft.plan.choices.is_best_for_each:
             shown = shown._replace(target=self._target_text(copy))
         if copy.lacking is None or self._job.phase is not JobPhase.DRAFTING:
             return shown
@@ -121,12 +132,11 @@ class CopyRows:
         for target in sorted(targets, key=lambda target: target.node):
             free = format_bytes(max(0, cluster.free_bytes_on(target.node)))
             text = tr("{place}, {size} free", place=node_name(cluster, target.node), size=free)
-            yield TargetOption(
-                pinned._replace(node=target.node), text, "" if target.is_suitable else target.explanation
-            )
+            why_not = "" if target.is_suitable else target.explanation
+            yield TargetOption(pinned._replace(node=target.node), text, why_not, target.node)
         if not plan.choices.in_place:
-            for place, text, why_not in place_targets(volume_options(cluster, row.size_bytes, row.copy.vm.owner)):
-                yield TargetOption(pinned._replace(place=place), text, why_not)
+            for place, text, why_not, _ in place_targets(volume_options(cluster, row.size_bytes, row.copy.vm.owner)):
+                yield TargetOption(pinned._replace(place=place), text, why_not, place)
 
     def _cancel(self, number: int) -> None:
         if (new := self._new_vm(number)) is not None:

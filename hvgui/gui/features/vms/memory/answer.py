@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from hvgui.cluster.records.tasks import Phase, Task
+from hvgui.cluster.records.tasks import Phase, Task, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import (
@@ -36,7 +36,7 @@ from hvgui.gui.features.vms.memory.job import MemoryJob
 from hvgui.gui.features.vms.memory.longer_forecast import find_balloon_wait
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, MAX_JUDGED_VMS, MemoryOutlook
 from hvgui.gui.jobs.answers.figures import time_figures
-from hvgui.gui.jobs.answers.sentences import end_text, with_explanations
+from hvgui.gui.jobs.answers.sentences import end_text, unfinished_answer, with_explanations
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.followed_job_texts import jobs_of, running_job_text
@@ -84,6 +84,8 @@ def answer_of(job: MemoryJob, _view: ClusterView | None = None) -> Brief:
         return _while_active(job)
     if job.phase is JobPhase.DONE:
         return _when_done(job)
+    if len(job.parts) > 1:
+        return unfinished_answer(job)
     return _worst_first(
         _mishaps(job)
         or [Remark(Rating.WARNING, tr("It isn't known how the change has ended."), "end-unknown", OWN_WORDS)]
@@ -355,11 +357,12 @@ def _note_on_several(rating: Rating) -> str:
 def _while_active(job: MemoryJob) -> Brief:
     sizes = () if job.outlook.is_for_several else large_figures(job.outlook)  # The rows have those of several.
     figures = (*time_figures(job), *sizes)[:MAX_FIGURES]
-    return brief_of(_progress_text(job), Rating.IN_PROGRESS, _mishaps(job), figures=figures)
+    mishaps = [mishap for mishap in _mishaps(job) if mishap.rating is not NEUTRAL or len(job.parts) == 1]
+    return brief_of(_progress_text(job), Rating.IN_PROGRESS, mishaps, figures=figures)
 
 
 def _progress_text(job: MemoryJob) -> str:
-    restarts = job.parts.tasks
+    restarts = [task for task in job.parts.tasks if task.state is not TaskState.CANCELLED]
     if not restarts:
         return tr("Applying the settings...")
     if len(restarts) > 1:

@@ -1,43 +1,33 @@
-"""The real-time graphs of a VM's memory and its node's, with their forecast."""
+"""The real-time graph of a VM's memory with its forecast, above the bar of its node."""
 
 import math
 from dataclasses import replace
 
 import numpy as np
-from PySide6.QtCore import QSize
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.knowledge.assumed_figures import is_reserve_unknown
-from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.vms.dynamic_memory import is_dynamic
 from hvgui.cluster.rules.vms.memory_surplus import balloon_wait_seconds
-from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.vms.memory.balloon_gauge import BalloonGauge, GuestShares
-from hvgui.gui.features.vms.memory.demand_chart import LOWER_PLOT_HEIGHT, DemandChart
+from hvgui.gui.features.vms.memory.demand_chart import DemandChart
 from hvgui.gui.features.vms.memory.final_memory import NOTICEABLE_SHARE
-from hvgui.gui.features.vms.memory.limit_lines import USUAL_GROWTH, list_limit_lines, title_with_limit
+from hvgui.gui.features.vms.memory.limit_lines import list_limit_lines, title_with_limit
 from hvgui.gui.features.vms.memory.longer_forecast import (
     ForecastLines,
     find_balloon_wait,
     forecast_lines,
-    used_on_node_line,
 )
 from hvgui.gui.features.vms.memory.lower_views import LowerViews
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, BALLOON, DEMAND, MemoryOutlook
 from hvgui.gui.features.vms.memory.wait_note import WaitNote
 from hvgui.gui.graphs.axes import Quantity
-from hvgui.gui.graphs.chart import share_time_axis
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.job_bands import job_bands
-from hvgui.gui.graphs.live_chart import Curve, LimitLine, LiveChart
+from hvgui.gui.graphs.live_chart import Curve, LiveChart
 from hvgui.gui.graphs.mark_bands import labeled_bands, marks_in_view
-from hvgui.gui.graphs.pages.node_memory import stack_of
-from hvgui.gui.graphs.painted.bar_chart import CapacityBar
 from hvgui.gui.graphs.plotting.plot import ShadedBand, value_at
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.measurements.metric_history import StoredMetrics
@@ -45,26 +35,15 @@ from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line, Series
 from hvgui.gui.model.followed_job_texts import jobs_of
 from hvgui.gui.model.labels.figures import is_sample_assumed
 from hvgui.gui.model.vm_marks import MarkKind
+from hvgui.gui.space.room_picture import RoomPicture
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, spring, vbox
+from hvgui.gui.widgets.controls import vbox
 
 _SAMPLE_SECONDS = 10.0
 """A fast clock sends fewer samples. The last one counts as current for this long."""
 _SECONDS_BEFORE_FALL = 30.0
 _MAX_SECONDS_BEFORE = 420.0
-_NAMED_LAYERS = 3
-_THIN_LAYER_SHARE = 0.08
-"""A VM that stays below this share of its node would be a hairline in the node's graph, so a bar replaces that."""
-_PLENTY_SHARE = 0.15
-"""While a node has this share available, such a VM could grow as far as it's likely to, and needs no bar."""
-_NO_TITLE = QSize(1, 1)
-
-
-class _NodeChart(LiveChart):
-    """The graph of a node's memory. Its legend only has names, and pointing shows the sizes."""
-
-    def _figure_of(self, line: Line) -> str | None:
-        return "" if len(line[0]) else None
+_BAR_LINES = 2.2
 
 
 class MemoryGraphs(QWidget):
@@ -84,32 +63,20 @@ class MemoryGraphs(QWidget):
         self.gauge = BalloonGauge(self.chart, has_balloon=not outlook.is_measured)
         self.wait_note = WaitNote(outlook, self.chart)
         self._ahead = ForecastLines(EMPTY_LINE, EMPTY_LINE, EMPTY_LINE)
-        self.node_chart = _NodeChart(
-            "", Quantity.BYTES, min_plot_height=LOWER_PLOT_HEIGHT, has_readings=outlook.is_measured
-        )
-        self.node_bar = CapacityBar("node memory")
-        self._available = Label(role="strong", name="node memory available")
-        self._beside_node = QWidget()
-        caption = Label(tr("Free now"), tone=Ink.MUTED)
-        self._beside_node.setLayout(vbox(spring(), caption, self._available, spring(), margins=0, spacing=1))
+        self.node_bar = RoomPicture(self, has_headings=False)
+        self.node_bar.setMaximumHeight(round(_BAR_LINES * self.node_bar.inks.line))
+        self.node_bar.setVisible(not outlook.is_for_several)
         self.chart.put_beside(self.gauge)
-        self.node_chart.put_beside(self._beside_node)
         self.views = LowerViews(outlook, self.wait_note)
         self.views.selected.connect(self.redraw)
         self.demand_chart: DemandChart | None = None
         """The graph of the demand is only made when it's first shown, so that the dialog opens sooner."""
-        # The selected button is the title of the node's graph.
-        self.node_chart.replace_title(_NO_TITLE)
-        self.node_bar.title.hide()
-        self.column = vbox((self.chart, 3), self.views, (self.node_chart, 2), self.node_bar, margins=0, spacing=8)
+        self.column = vbox((self.chart, 3), self.node_bar, self.views, margins=0, spacing=6)
         self.setLayout(self.column)
-        share_time_axis(self.chart, self.node_chart)
         self.chart.pointed_at.connect(self._show_pointed_shares)
 
     def redraw(self) -> None:
         """Draw the latest measurements and the forecast."""
-        # The times of both charts line up, with any size of text.
-        self._beside_node.setFixedWidth(self.gauge.sizeHint().width())
         outlook = self._outlook
         vm = outlook.shown_vm
         settings = outlook.as_drafted(vm).memory.settings
@@ -213,7 +180,7 @@ class MemoryGraphs(QWidget):
             bands.append(ShadedBand(*expected, ColorRole.RESTART, tr("Restart")))
         return [*bands, *labeled_bands(marks, start_seconds, outlook.now_seconds)]
 
-    # Its whole demand, or its node
+    # Its whole demand
 
     def _show_lower_view(self, vm: VirtualMachine) -> None:
         outlook = self._outlook
@@ -221,12 +188,7 @@ class MemoryGraphs(QWidget):
         # The graph explains the answer, which may be about the usual load while another demand is played.
         is_put_aside = shortage is not None and shortage.is_put_aside
         peak = outlook.find_usual_peak(vm) if is_put_aside else outlook.find_peak(vm)
-        self.views.refresh(peak, offers_node=not self._is_thin(vm) or not self._has_node_plenty(vm))
-        if self.views.node.isChecked():
-            self._show_node(vm)
-        else:
-            self.node_chart.hide()
-            self.node_bar.hide()
+        self.views.refresh(peak)
         if peak is None or not self.views.demand.isChecked():
             if self.demand_chart is not None:
                 self.demand_chart.hide()
@@ -236,58 +198,6 @@ class MemoryGraphs(QWidget):
             self.column.addWidget(self.demand_chart, 2)
         self.demand_chart.show()
         self.demand_chart.show_demand(peak, is_played=outlook.is_played(vm) and not is_put_aside)
-
-    def _is_thin(self, vm: VirtualMachine) -> bool:
-        node = self._outlook.cluster.nodes[vm.owner]
-        return _likely_bytes(vm) < _THIN_LAYER_SHARE * node.memory_bytes
-
-    def _has_node_plenty(self, vm: VirtualMachine) -> bool:
-        cluster = self._outlook.cluster
-        node = cluster.nodes[vm.owner]
-        if node.unanswered_since_ns is not None or doubt_on_free_memory(cluster, node.id):
-            return False
-        return cluster.free_bytes_on(node.id) >= _PLENTY_SHARE * node.memory_bytes
-
-    def _show_node(self, vm: VirtualMachine) -> None:
-        cluster = self._outlook.cluster
-        node = cluster.nodes[vm.owner]
-        title = tr("Memory of {name}", name=node.name)
-        is_silent = node.unanswered_since_ns is not None or not node.is_up
-        is_unknown = is_silent or is_reserve_unknown(cluster, node)
-        self._available.setText("–" if is_unknown else format_bytes(max(0, cluster.free_bytes_on(node.id))))
-        # Only the bar can show memory as unknown.
-        has_bar = self._is_thin(vm) or doubt_on_free_memory(cluster, node.id) is not None
-        self.node_chart.setVisible(not has_bar)
-        self.node_bar.setVisible(has_bar and not is_silent)
-        if not has_bar:
-            self._draw_node(vm, title)
-        elif not is_silent:
-            self.node_bar.show_room(title, cluster, node, vm)
-
-    def _draw_node(self, vm: VirtualMachine, title: str) -> None:
-        if self.chart.drawing is None:
-            return
-        outlook = self._outlook
-        node = outlook.cluster.nodes[vm.owner]
-        span = (self.chart.drawing.start_seconds, self.chart.drawing.end_seconds)
-        stack = stack_of(outlook.cluster, history_of(outlook.bridge), node.id, span, vm.id, _NAMED_LAYERS)
-        host = np.zeros(len(stack.times))
-        if node.is_up:
-            host += node.root_reserve_bytes + outlook.cluster.shadow_bytes_on(node.id)
-        if outlook.is_measured and stack.layers:
-            is_unread = np.all([np.isnan(layer.values) for layer in stack.layers], axis=0)
-            host[is_unread] = np.nan
-        curves = [Curve(tr("Host"), ColorRole.LIMIT, self._until_now(stack.times, host), stacked=True)]
-        # The VM itself is on top, where its changes are easiest to see, and the others keep their places.
-        own_name = vm_label(outlook.cluster, vm)
-        for layer in sorted(stack.layers, key=lambda layer: (layer.name == own_name, not layer.is_rest, layer.name)):
-            role = ColorRole.STEP
-            if layer.name == own_name:
-                role = ColorRole.MAIN
-            curves.append(Curve(layer.name, role, self._until_now(stack.times, layer.values), stacked=True))
-        curves.append(Curve("", ColorRole.MAIN, forecast=used_on_node_line(outlook, self._ahead)))
-        installed = LimitLine(node.memory_bytes, tr("Installed"))
-        self.node_chart.show_curves(curves, outlook.now_seconds, limits=(installed,), title=title, span=span)
 
     # The pointer
 
@@ -309,11 +219,6 @@ class MemoryGraphs(QWidget):
         if outlook.is_measured:
             balloon = None
         return replace(self._present, assigned_bytes=assigned, demand_bytes=demand or 0.0, balloon_bytes=balloon or 0.0)
-
-
-def _likely_bytes(vm: VirtualMachine) -> int:
-    settings = vm.memory.settings
-    return min(settings.most_bytes, USUAL_GROWTH * settings.startup_bytes)
 
 
 def _size_at(line: Line, moment_seconds: float) -> float | None:

@@ -11,7 +11,7 @@ from hvgui.cluster.records.vms import MemorySurplus, VirtualMachine
 from hvgui.cluster.rules.vms.dynamic_memory import takes_part
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.vms.memory.final_memory import NOTICEABLE_SHARE, BalloonWait, continue_to_target, is_steady_from
-from hvgui.gui.features.vms.memory.outlook import ASSIGNED, BALLOON, DEMAND, USED_ON_NODE, MemoryOutlook
+from hvgui.gui.features.vms.memory.outlook import ASSIGNED, BALLOON, DEMAND, MemoryOutlook
 from hvgui.gui.measurements.ring_buffers import Line
 
 
@@ -72,19 +72,6 @@ def forecast_lines(outlook: MemoryOutlook, wait: BalloonWait | None) -> Forecast
     if is_on_its_way and abs(gap_bytes) > NOTICEABLE_SHARE * final_bytes:
         return _continue_lines(lines, final_bytes)
     return lines
-
-
-def used_on_node_line(outlook: MemoryOutlook, lines: ForecastLines) -> Line:
-    """Return the line of the shown VM's node. It goes on with the VM's own, so that it shows how full the node gets."""
-    vm = outlook.shown_vm
-    simulated_times, used = outlook.ahead(USED_ON_NODE, vm.owner)
-    times, assigned = lines.assigned
-    known = len(simulated_times)
-    _, moves_to = outlook.departure_of(vm)
-    if moves_to or not 0 < known < len(times):
-        return simulated_times, used
-    gain_bytes = assigned[known:] - assigned[known - 1]
-    return times, np.append(used, used[-1] + gain_bytes)
 
 
 def _continue_lines(lines: ForecastLines, final_bytes: float, wait_end_seconds: float = 0.0) -> ForecastLines:

@@ -1,6 +1,4 @@
-"""The two buttons below the graph of a VM's memory, which show its demand or its node's memory."""
-
-from functools import partial
+"""The button below the graph of a VM's memory, which shows its whole demand."""
 
 from PySide6.QtCore import Qt, Signal
 from PySide6.QtGui import QGuiApplication
@@ -11,15 +9,12 @@ from hvgui.cluster.rules.vms.peak_demand import PeakDemand
 from hvgui.cluster.rules.vms.shortage_times import ALWAYS
 from hvgui.gui.features.vms.memory.demand_chart import name_demand_view
 from hvgui.gui.features.vms.memory.outlook import MemoryOutlook
-from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import enable_unless, hbox, push_button, spring
 
-_MAX_NAME_LETTERS = 24
-
 
 class LowerViews(QWidget):
-    """Selects the demand while it decides the answer, unless the user has selected a view since."""
+    """Shows the demand while it decides the answer, unless the user has chosen otherwise since."""
 
     selected = Signal()
 
@@ -31,27 +26,18 @@ class LowerViews(QWidget):
         self._is_folded = outlook.is_for_several
         """The rows of several VMs have the room, until the user asks for a view."""
         self.demand = push_button("", "view demand", self._select_demand)
-        self.node = push_button("", "view node memory", partial(self._select, wants_demand=False))
-        for button in (self.demand, self.node):
-            button.setCheckable(True)
-        self.setLayout(hbox(self.demand, self.node, spring(0), (wait_note, 1), margins=0, spacing=6))
+        self.demand.setCheckable(True)
+        self.setLayout(hbox(self.demand, spring(0), (wait_note, 1), margins=0, spacing=6))
 
-    def refresh(self, peak: PeakDemand | None, *, offers_node: bool) -> None:
-        """Name the views for the shown VM, whose demand has this peak, and select one or none."""
+    def refresh(self, peak: PeakDemand | None) -> None:
+        """Name the view for the shown VM, whose demand has this peak, and select it or not."""
         outlook = self._outlook
-        vm = outlook.shown_vm
-        metrics = self.fontMetrics()
-        width = _MAX_NAME_LETTERS * metrics.averageCharWidth()
-        node_name = metrics.elidedText(outlook.cluster.nodes[vm.owner].name, Qt.TextElideMode.ElideMiddle, width)
-        self.node.setText(tr("Memory of {name}", name=escape_mnemonic(node_name)))
         self.demand.setText(name_demand_view(peak, outlook.now_seconds))
         enable_unless(self.demand, "" if peak else tr("The guest's demand wasn't read."))
         if not self._is_user_busy():
             self._follow_answer()
         wants_demand = self._demand_decides if self._user_wants_demand is None else self._user_wants_demand
         self.demand.setChecked(wants_demand and peak is not None and not self._is_folded)
-        self.node.setChecked(offers_node and not self.demand.isChecked() and not self._is_folded)
-        self.node.setVisible(offers_node)
 
     def _is_user_busy(self) -> bool:
         """Return whether something is being dragged, or a size is only half typed."""
@@ -75,11 +61,6 @@ class LowerViews(QWidget):
         return shortage.is_put_aside or not (is_steady and vm.is_running)
 
     def _select_demand(self) -> None:
-        """As the only button, it shows and hides its graph."""
-        self._select(wants_demand=self.demand.isChecked() or not self.node.isHidden())
-
-    def _select(self, *, wants_demand: bool) -> None:
-        self._user_wants_demand = wants_demand
-        clicked = self.demand if wants_demand else self.node
-        self._is_folded = self._outlook.is_for_several and not clicked.isChecked()
+        self._user_wants_demand = self.demand.isChecked()
+        self._is_folded = False
         self.selected.emit()

@@ -16,6 +16,7 @@ from hvgui.cluster.rules.vms.restart_time import format_restart
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.assumed_marker import marked, with_short_marks
 from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_bytes, in_seconds, nanoseconds
 from hvgui.gui.features.vms.memory.answer import describe_memory
 from hvgui.gui.features.vms.memory.bars import MemoryBar, paint_legend
@@ -49,6 +50,7 @@ class MemoryRows:
         columns = (Column(tr("Memory")), Column(tr("Node")), Column(tr("Limits"), _BARS_SHARE, self._paint_legend))
         self.table = VmTable[VmId](job, columns, form.steering, target_title="")
         self.table.selected.connect(job.focus_on)
+        self.table.cancel_wanted.connect(self._cancel)
         self._judged: set[VmId] = set()
         self._parts: dict[VmId | None, JobPart] = {}
         self._basis: object = None
@@ -75,7 +77,11 @@ class MemoryRows:
         self._judged = {vm.id for vm in judged}
         self._parts = {part.vm: part for part in job.parts}
         self._scale_bytes = max(self._largest_bytes, *(self._peak_bytes(vm) or 0.0 for vm in judged))
-        self.table.show_rows(self._vms, partial(self._row_at, self._vms))
+        refused = (vm for vm, problems in job.draft.problems_by_vm.items() if blockers(problems))
+        short = (
+            vm.id for vm in sorted(judged, key=lambda vm: name_key(vm.name)) if outlook.find_shortage(vm) is not None
+        )
+        self.table.show_rows(self._vms, partial(self._row_at, self._vms), troubled=(*refused, *short))
         self.table.select(outlook.shown_vm.id)
 
     def _follow_draft(self) -> None:
@@ -114,7 +120,12 @@ class MemoryRows:
         bar = MemoryBar(size_bytes, job.outlook.drafted_settings(vm), self._peak_bytes(vm), self._scale_bytes)
         cells = (sizes, Cell(job.cluster.nodes[vm.owner].name), Cell(bar.describe(), paint=bar))
         row = row._replace(cells=cells, cure=self._offer(vm))
+        if part is not None and part.phase.is_active and job.backend.is_simulated:
+            row = row._replace(why_not_cancel=job.why_not_cancel([part]))
         return self._with_restart(self._with_judgment(row, vm), vm, None if part is None else part.task)
+
+    def _cancel(self, vm: VmId) -> None:
+        self._job.cancel([self._parts[vm]])
 
     def _coming_bytes(self, vm: VirtualMachine) -> float | None:
         """Return the memory that a VM settles at with the draft. None: the forecast doesn't tell."""

@@ -1,17 +1,19 @@
-"""What is below the answer: the VM's slots, and the stage."""
+"""What is below the answer: the VM's slots, its graph, and the disk on its volume."""
 
 from dataclasses import replace
 
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.storage import DiskKind
+from hvgui.gui.features.storage.disks.add_disk.claims import claim_of_one
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
-from hvgui.gui.features.storage.disks.add_disk.space_lane import SpaceLane
 from hvgui.gui.features.storage.disks.slot_cards import SlotCards
 from hvgui.gui.features.storage.disks.traffic_curves import guest_views
 from hvgui.gui.features.storage.disks.try_drive.job import GuestWriteJob
 from hvgui.gui.graphs.job_bands import job_bands
+from hvgui.gui.graphs.live_chart import MAIN_PLOT_HEIGHT
 from hvgui.gui.graphs.plotting.plot import ShadedBand
+from hvgui.gui.jobs.answers.warned_places import WarnedPlaces
 from hvgui.gui.jobs.graphs.course import JobWords, list_courses
 from hvgui.gui.jobs.graphs.graph import JobGraph
 from hvgui.gui.jobs.graphs.load_views import writing_views
@@ -21,13 +23,15 @@ from hvgui.gui.jobs.lanes.stretches import LaneStage
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.real_writing.curves import measured_view
 from hvgui.gui.model.followed_job_texts import jobs_of
+from hvgui.gui.space.disk_on_volume import DiskOnVolume
+from hvgui.gui.space.room import room_bars
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
-from hvgui.gui.style.translate import counted
+from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import hbox, vbox
 from hvgui.gui.widgets.graph_dialog import MIN_GRAPH_HEIGHT
 
 _MIN_PLOT_HEIGHT = 80
-"""As that of the space below it."""
+"""For the guest's traffic. The graph of a disk that is being written is the main one."""
 
 
 class AddDiskGraphs(QWidget):
@@ -39,8 +43,9 @@ class AddDiskGraphs(QWidget):
         self.slots = SlotCards(self)
         self.stage = QWidget(self)
         self.graph = JobGraph(job, self.stage, plot_height=_MIN_PLOT_HEIGHT)
-        self.space = SpaceLane(job, self.stage)
-        lanes = hbox(vbox((self.graph, 1), (self.space, 1), margins=0, spacing=8), margins=0)
+        self.disk = DiskOnVolume(self.stage)
+        self._warned = WarnedPlaces(job)
+        lanes = hbox(vbox((self.graph, 1), self.disk, margins=0, spacing=8), margins=0)
         lanes.addStrut(MIN_GRAPH_HEIGHT)  # For a single lane. Two need more.
         self.stage.setLayout(lanes)
         self.column = vbox(self.slots, (self.stage, 1), margins=0, spacing=10)
@@ -53,16 +58,31 @@ class AddDiskGraphs(QWidget):
         job = self._job
         self._write = write
         self.slots.setVisible(write is None)
+        self.graph.plot_height = MAIN_PLOT_HEIGHT if job.moves_data else _MIN_PLOT_HEIGHT
+        self._draw_disk()
         if write is not None:
-            self.space.hide()
-            self.graph.show_views(write.views(), _phase_bands(job))
+            # The picture of the disk shows how far its file has filled.
+            views = [replace(view, below=view.below if job.moves_data else None) for view in write.views()]
+            self.graph.show_views(views, _phase_bands(job))
             return
         self.slots.show_vm(job.cluster, job.vm_afterward, job.filled_shares())
         if job.written is None:
             self.graph.show_views(list_views(job), job_bands(jobs_of(job.bridge, job.vm.id), job.bridge.time_ns))
         else:
             self.graph.show_views([measured_view(job, job.written)])
-        self.space.draw()
+
+    def _draw_disk(self) -> None:
+        job = self._job
+        claim = claim_of_one(job)
+        bars = [] if claim is None else room_bars(job.cluster, [claim], warned=self._warned.follow())
+        self.disk.setVisible(bool(bars))
+        activity = ""
+        if self._write is not None and self._write.phase.is_active:
+            activity = tr("The guest writes")
+        elif job.phase.is_active and job.added.writing_bytes and not job.is_attached:
+            activity = tr("It's being created")
+        for bar in bars:
+            self.disk.show_disk(bar, activity)
 
 
 def words_of(job: AddDiskJob) -> JobWords:

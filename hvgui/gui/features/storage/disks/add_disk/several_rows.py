@@ -33,8 +33,8 @@ def disk_row(cluster: Cluster, draft: SeveralDisksDraft, vm: VmId, name: str) ->
         target = place.name_in(cluster) if place.exists_in(cluster) else ""
         row = row._replace(cells=[*row.cells, Cell(slot_text(disk.slot))], target=target)
     if refusal is not None:
-        if vm not in draft.choices.pinned:  # The reason needs the room, unless the user may want to take a choice back.
-            row = row._replace(cells=row.cells[:1], target="")
+        is_chosen = vm in draft.choices.pinned or not draft.choices.is_best_for_each
+        row = row._replace(cells=row.cells[:1], target=row.target if is_chosen else "")
         return row._replace(rating=Rating.WARNING, reason=refusal.message, tip=refusal.remedy)
     if vm not in cluster.vms:
         return row._replace(reason=tr("This virtual machine is no longer in the cluster."))
