@@ -44,10 +44,13 @@ class Scene:
     def open_sample(self, name: str) -> tuple[LabPanes, Bridge]:
         """Open a sample as a saved lab, so that its clock is paused."""
         lab = Path(tempfile.mkdtemp(dir=self._folder), f"{name}.hvlab")
-        window = self._app.window
-        before = self._app.bridge
         Session.new(load_sample(name).record, path=lab, name=sample_title(name), at_second=opening_second(name)).close()
         self._opened_ns = nanoseconds(opening_second(name))
+        return self._open_lab(lab)
+
+    def _open_lab(self, lab: Path) -> tuple[LabPanes, Bridge]:
+        window = self._app.window
+        before = self._app.bridge
         self._app.open_first(str(lab))
         window.show()
         self._wait(lambda: self._app.bridge not in (None, before))
