@@ -86,11 +86,16 @@ def test_converted_lab_keeps_its_findings_accepted_for_their_objects(tmp_path: P
     assert all(risk.objects for risk in last_saved_world(path).cluster.accepted_risks.risks)
 
 
-def test_lab_of_the_last_release_is_converted_too(tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    "open_and_save",
+    [lambda path: Session.open(path).close(), lambda path: Lab.open(path).save(path)],
+    ids=["window", "python"],
+)
+def test_lab_of_the_last_release_is_converted_too(open_and_save, tmp_path: Path) -> None:
     path = tmp_path / "office.hvlab"
     Lab(as_stored(with_old_backups(4))).save(path)
     with closing(sqlite3.connect(path)) as connection, connection:
         connection.execute("UPDATE lab SET value = '17' WHERE key = 'engine'")
-    Session.open(path).close()
+    open_and_save(path)
     (risk,) = last_saved_world(path).cluster.accepted_risks.risks
     assert len(risk.objects) == 4
