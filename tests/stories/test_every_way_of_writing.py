@@ -48,9 +48,10 @@ PLAIN_WRITES = {
     "exchange/recording/rows.py": 2,
     "lab/file/connection.py": 5,
     "lab/file/locking.py": 1,
-    # Empty files: a lock, and the marks of causes that were told
+    # Files that hold nothing of a user's: a lock, and the marks of causes that were told and of refused logins
     "cli/alerting.py": 1,
-    "real_cluster/following/told_causes.py": 1,
+    "exchange/delivery/refused_logins.py": 1,
+    "real_cluster/alerts/told_causes.py": 1,
     # Private temporary folders, and the null device
     "cli/terminal.py": 1,
     "exchange/inventory/collector.py": 1,
