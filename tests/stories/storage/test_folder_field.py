@@ -69,4 +69,5 @@ def test_entered_folder_gets_the_files(qtbot, furnished, tmp_path, command, vm_n
     assert cut_texts(dialog) == []
     field.value = r"C:\Mine"
     send_job(qtbot, app)
+    app.session.set_speed(300.0)  # A move takes minutes.
     qtbot.waitUntil(lambda: any(disk.path.startswith(path) for vm in cluster_of(app).vms.values() for disk in vm.disks))

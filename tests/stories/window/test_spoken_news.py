@@ -36,6 +36,7 @@ def test_notices_are_spoken_and_a_flood_is_summed_up(app, qtbot, spoken):
 def test_end_of_a_task_is_spoken(app, qtbot, spoken):
     select_object(app, Ref(Kind.EVENTS))
     target = next(node.id for node in app.bridge.cluster.nodes.values() if node.name == "HV03")
+    app.session.set_speed(30.0)
     app.bridge.submit_all([LiveMigrate(_vm(app).id, target)], starts_clock=True)
     qtbot.waitUntil(lambda: any(text.startswith("SQL01: Live migration to HV03. Succeeded") for text in spoken))
 

@@ -15,6 +15,7 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.practice.imperfect import imperfect_record
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
+from tests.harness.long_form import short_or_long
 from tests.harness.real_cluster.patch_night import NightCluster
 
 pytestmark = pytest.mark.slow
@@ -155,7 +156,7 @@ class RandomNight:
         return [step for step in self.cluster.gate.steps if step.sent.title.startswith("Drain")]
 
 
-@pytest.mark.parametrize(("seed", "vm_count"), [(0, 52), (1, 52), (2, 52), (3, 400)])
+@pytest.mark.parametrize(("seed", "vm_count"), [(0, 52), (2, 400), *short_or_long([], [(1, 52), (2, 52), (3, 400)])])
 def test_night_offers_only_safe_steps_and_records_the_truth(tmp_path, seed: int, vm_count: int) -> None:
     cluster = NightCluster(tmp_path / "night.hvrec", harsh_record(vm_count))
     played = RandomNight(cluster, seed)
