@@ -55,6 +55,8 @@ class Claim(NamedTuple):
     vm: VmId | None = None
     usual_bytes: int = 0
     """If its size keeps changing, the size for which the scale is chosen. Otherwise its block would never move."""
+    made_up_bytes: int = 0
+    """The part of an unread size that is a stand-in. The real files can be so much smaller."""
 
     @classmethod
     def present(cls, key: Hashable, name: str, place: RoomPlace, size_bytes: int, vm: VmId) -> Claim:
@@ -199,13 +201,23 @@ def describe_free(bar: RoomBar) -> str:
         return bar.why_unusable
     if free_bytes is None:
         return tr("Not known")
+    return _describe_bound(free_bytes, bar.claims)
+
+
+def _describe_bound(free_bytes: int, claims: Sequence[Claim]) -> str:
+    """Return the free room as far as it holds for any size that wasn't read."""
+    unread = [claim for claim in claims if not claim.is_size_known]
+    coming = [claim for claim in unread if claim.state is ClaimState.COMING]
+    leaving = [claim for claim in unread if claim.state is ClaimState.LEAVING]
+    if coming and leaving:
+        return tr("Not known")  # Either can be the larger one, so there is no bound.
+    free_bytes += sum(min(claim.made_up_bytes, claim.size_bytes) for claim in coming)
     if free_bytes < 0:
         return tr("Lacks {size}", size=format_bytes(-free_bytes))
-    if any(not claim.is_size_known and claim.state is ClaimState.COMING for claim in bar.claims):
+    if coming:
         return f"≤ {format_bytes(free_bytes)}"
-    unread = [claim for claim in bar.claims if not claim.is_size_known and claim.state is ClaimState.LEAVING]
-    if unread:
-        return f"≥ {format_bytes(max(0, free_bytes - sum(claim.booked_bytes for claim in unread)))}"
+    if leaving:
+        return f"≥ {format_bytes(max(0, free_bytes - sum(claim.booked_bytes for claim in leaving)))}"
     return format_bytes(free_bytes)
 
 

@@ -7,7 +7,7 @@ from PySide6.QtCore import Qt
 
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.space.room import Claim, ClaimState, RoomBar, room_bars
+from hvgui.gui.space.room import Claim, ClaimState, RoomBar, describe_free, room_bars
 from hvgui.gui.space.room_layout import MIN_BLOCK_PIXELS, lay_out_bars
 from hvgui.gui.space.room_picture import RoomPicture
 from tests.harness.clusters.space_labs import cluster_with, guest_of
@@ -69,6 +69,27 @@ def test_what_a_volume_has_booked_for_a_block_is_not_gray_too():
     cluster = cluster_with(guest_of(0, 100), guest_of(1, 24))
     (bar,) = room_bars(cluster, [Claim.present(1, "VM01", StoragePlace(VOLUME1), 24 * GIB, 1)])
     assert (bar.other_bytes, bar.other_count, bar.free_bytes) == (100 * GIB, 1, 900 * GIB)
+
+
+def _unread(state, size, made_up):
+    booked = size if state is ClaimState.LEAVING else 0
+    return Claim(0, "VM", 0, size * GIB, state, booked * GIB, is_size_known=False, made_up_bytes=made_up * GIB)
+
+
+@pytest.mark.parametrize(
+    ("claims", "text"),
+    [
+        ([_unread(ClaimState.COMING, 8, 0)], "≤ 92 GB"),  # Only its memory file is counted.
+        ([_unread(ClaimState.COMING, 48, 40)], "≤ 92 GB"),
+        ([_unread(ClaimState.COMING, 135, 127)], "≤ 92 GB"),  # Only the stand-in doesn't fit.
+        ([_unread(ClaimState.COMING, 235, 127)], "Lacks 8 GB"),
+        ([_unread(ClaimState.LEAVING, 48, 40)], "≥ 52 GB"),
+        ([_unread(ClaimState.COMING, 8, 0), _unread(ClaimState.LEAVING, 8, 0)], "Not known"),
+    ],
+)
+def test_bound_on_free_room_holds_whatever_the_unread_sizes_are(claims, text):
+    bar = _bar(200, 100)._replace(claims=claims)
+    assert describe_free(bar).replace("\N{NO-BREAK SPACE}", " ") == text
 
 
 @pytest.fixture

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
+from hvgui.cluster.rules.knowledge.assumed_figures import made_up_bytes
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
@@ -33,7 +34,9 @@ def list_claims(job: MoveStorageJob, rows: Mapping[VmId, MoveRow]) -> Iterator[C
             state = ClaimState.STAYS if target in (None, place) else ClaimState.LEAVING
             yield Claim.present(vm_id, row.name, place, size_bytes, vm_id)._replace(state=state, is_size_known=is_known)
         if target is not None:
-            yield _arriving(cluster, moves[vm_id], row.name, part)._replace(is_size_known=is_known)
+            claim = _arriving(cluster, moves[vm_id], row.name, part)
+            stand_in_bytes = 0 if is_known else made_up_bytes(cluster, chosen_part(vm, row.only))
+            yield claim._replace(is_size_known=is_known, made_up_bytes=stand_in_bytes)
         elif row.full_place is not None:
             size_bytes = stored_bytes(cluster, vm, row.only)
             yield Claim(vm_id, row.name, row.full_place, size_bytes, ClaimState.LEFT_OUT, is_size_known=is_known)

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.vms import first_memory_file_bytes
+from hvgui.cluster.rules.knowledge.assumed_figures import made_up_bytes
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place, vm_space
 from hvgui.exchange.imports.copy_plan import PlannedCopy
@@ -48,9 +49,10 @@ def _planned(cluster: Cluster, copy: PlannedCopy) -> Iterator[Claim]:
     if (memory_place := memory_file_place(cluster, vm)) is not None:
         needs[memory_place] += first_memory_file_bytes(cluster.profile, vm, will_start=will_start)
     is_known = not source_of(cluster, RecordFact.FILE_SIZES, copy.original).is_guess
+    stand_in_bytes = 0 if is_known else made_up_bytes(cluster, copy.original)
     for place, size_bytes in needs.items():
         claim = Claim(copy.number, vm.name, place, size_bytes, ClaimState.COMING, counted.get(place, 0))
-        yield claim._replace(is_size_known=is_known)
+        yield claim._replace(is_size_known=is_known, made_up_bytes=stand_in_bytes)
     yield Claim(copy.number, vm.name, vm.owner, vm.memory_bytes if will_start else 0, ClaimState.COMING)
 
 
