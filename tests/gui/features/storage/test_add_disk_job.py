@@ -7,6 +7,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.lab.drafts.equal_disks import EqualDisks, draft_for_several
 from hvgui.lab.drafts.new_disks import draft_of
 from hvgui.requests.checks.disks.disk_plan import NewDisk
 from hvgui.requests.nodes.failures import CrashNode
@@ -64,6 +65,18 @@ def test_cancel_while_formatting_keeps_the_disk(lab):
     lab.cancel(job)
     assert (job.phase, job.has_added_nothing) == (JobPhase.CANCELED, False)
     assert job.new_slots == _new_slots(lab)
+    assert [command.request.format for command in job.sent_commands] == [False]
+
+
+def test_row_whose_formatting_is_canceled_is_copied_without_it(lab):
+    draft = draft_for_several(lab.cluster, EqualDisks((0, 1), GIB, DiskKind.DYNAMIC, formats=True))
+    job = lab.send(AddDiskJob(lab.bridge, (0, 1)), draft)
+    lab.run_until(lambda: _new_slots(lab, vm=1))
+    job.cancel([job.parts[1]])
+    lab.finish(job)
+    assert [request.format for request in job.standing_requests] == [True, False]
+    assert tuple(command.request for command in job.sent_commands) == job.standing_requests
+    assert "keeps its new disk, unformatted." in answer_of(job).text
 
 
 def test_crash_of_the_node_fails_the_job_without_a_disk(lab):

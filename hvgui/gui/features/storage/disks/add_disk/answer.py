@@ -62,7 +62,15 @@ def answer_of(job: AddDiskJob, view: ClusterView | None) -> Brief:
         return _running_answer(job)
     if job.phase is JobPhase.DONE:
         return _result(job, view)
-    return unfinished_answer(job)
+    return add_lasting_warnings(unfinished_answer(job), _note_unformatted(job))
+
+
+def _note_unformatted(job: AddDiskJob) -> Iterator[Remark]:
+    """A row only says that it was canceled. The answer for one VM has the words of its task."""
+    names = [part.vm_name for part in job.parts if part.is_left_unformatted]
+    if names and len(job.parts) > 1:
+        templates = ("{vms} keeps its new disk, unformatted.", "{vms} keep their new disks, unformatted.")
+        yield Remark.note(counted(len(names), *templates, vms=few_names(names)))
 
 
 def _list_vms(job: AddDiskJob) -> list[VirtualMachine]:
