@@ -4,11 +4,14 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import growth_at_start, memory_file_volume
 from hvgui.cluster.results.afterward import AfterwardAnswer, days_by_place_name
-from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place, put_used_bytes
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place, place_size, put_used_bytes
 from hvgui.cluster.values.ids import VolumeId
+from hvgui.cluster.values.units import format_percent
 from hvgui.engine.procedures.migration.storage_migration import StorageMigration
 from hvgui.engine.procedures.vms.import_and_clone import ImportProcedure
 from hvgui.engine.state.world import World
@@ -79,6 +82,25 @@ def with_days_of_trial(problems: Sequence[Problem], answers: Sequence[AfterwardA
         else problem
         for problem in problems
     ]
+
+
+def with_passing_shares(problems: Sequence[Problem], before: Cluster, after: Cluster) -> list[Problem]:
+    """Return the problems with the reason why a volume that some rows leave is less full afterward than they say.
+
+    A check counts all that arrives, and nothing that leaves, because it can't know which move ends first.
+    """
+    return [_as_passing(problem, before, after) for problem in problems]
+
+
+def _as_passing(problem: Problem, before: Cluster, after: Cluster) -> Problem:
+    if not isinstance(problem, SpaceConcern) or problem.option.place.volume is None:
+        return problem
+    option = problem.option
+    size = place_size(after, option.place)
+    if size is None or set(option.place.vms_in(before)) <= set(option.place.vms_in(after)):
+        return problem
+    peak = f"{option.name} can be up to {format_percent(option.share_after)} full until other VMs have left it"
+    return replace(problem, message=f"{peak}, and {format_percent(size.used_share)} afterward.")
 
 
 def _list_late_changes(world: World) -> Iterator[tuple[StoragePlace, int]]:

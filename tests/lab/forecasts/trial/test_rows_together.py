@@ -13,6 +13,7 @@ from hvgui.engine.new_world import new_world
 from hvgui.lab.drafts.equal_disks import EqualDisks, draft_for_several
 from hvgui.lab.forecasts.judge import judge, reasons_of
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview
+from hvgui.requests.core.problems import LITTLE_ROOM
 from hvgui.requests.migration.storage_migration import MoveStorage
 from tests.harness.clusters.space_labs import cluster_with, guest_of
 from tests.harness.engine.storage_labs import VOLUME1, VOLUME2
@@ -81,3 +82,15 @@ def test_card_afterward_and_details_have_the_volume_that_is_critical_at_once():
     details = " ".join(draft.what_was_checked(cluster, harm).lines).replace("\N{NO-BREAK SPACE}", " ")
     assert "Volume2 would be 98 % full" in details
     assert "Volume2 would be 89 % full" not in details
+
+
+@pytest.mark.parametrize("has_leaver", [False, True])
+def test_share_of_a_volume_that_a_row_leaves_is_only_said_to_hold_until_then(has_leaver):
+    """Volume2 gets 60 GB and then has 124 GB left, but the VM that leaves it frees 100 GB."""
+    cluster = _with_free(284, guest_of(0, 30), guest_of(1, 30), guest_of(2, 100, VOLUME2))
+    moves = [MoveStorage(0, VOLUME2), MoveStorage(1, VOLUME2), *[MoveStorage(2, VOLUME1)] * has_leaver]
+    harm, _ = _judged(cluster, moves)
+
+    (warning,) = (remark for remark in harm.caveats if remark.code == LITTLE_ROOM)
+    words = "88 % full until other VMs have left it, and 78 % afterward" if has_leaver else "would be 88 % full"
+    assert words in warning.text.replace("\N{NO-BREAK SPACE}", " ")
