@@ -177,6 +177,20 @@ def test_move_storage_counts_no_file_of_its_vm_for_other_vms(qtbot, furnished, t
     assert other_bytes() == [548 * GB]
 
 
+def test_move_of_files_without_any_size_has_only_bounds(qtbot, furnished, tmp_path):
+    inventory = barely_read()
+    for disk in inventory["vms"][3]["HardDrives"]:
+        disk["VhdType"] = "Dynamic"
+        disk.pop("Size", None)
+        disk.pop("FileSize", None)
+    app = furnished(barely_read_record(tmp_path, inventory))
+    dialog = _opened(app, _vm_ref(app, "FILE01"), "vm.move-storage")
+    qtbot.waitUntil(lambda: dialog.job.draft.requests and not dialog.job.forecast.is_coming)
+    values = {figure.label: figure.value for figure in dialog.job.figures()}
+    assert values["in all"] == "Not known"
+    assert values["space left"].startswith("≤ ")
+
+
 def _skip_minutes(qtbot, app, minutes):
     until_ns = app.bridge.time_ns + minutes * 60 * 10**9
     app.bridge.skip_to(until_ns)
