@@ -4,6 +4,7 @@ import dataclasses
 
 import pytest
 from msgspec.structs import replace
+from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QScrollBar
 
 from hvgui import Lab
@@ -83,6 +84,10 @@ def test_nodes_show_who_is_left_out_and_follow_a_drag_and_a_cancel(qtbot, furnis
     *others, last = job.draft.requests
     job.send()
     user.until(lambda: job.why_not_cancel_vm(last.vm) == "")
+    dialog.redraw()
+    assert "low on memory" in dialog.answer.brief.afterward_text
+    assert "Afterward:" in dialog.brief().outcome and "Afterward:" not in dialog.answer.brief.outcome
+    assert dialog.answer.brief.rating is Rating.WARNING
     job.cancel_vm(last.vm)
     user.until(lambda: job.canceled_rows)
     assert not any(answer.warns for answer in dialog.brief().afterward)
@@ -91,6 +96,25 @@ def test_nodes_show_who_is_left_out_and_follow_a_drag_and_a_cancel(qtbot, furnis
     assert [command.request for command in job.sent_commands] == others
     assert len(dialog.result_caption().settings) == len(others)
     assert not any(bar.excess_bytes for bar in room.picture.bars)
+
+
+def test_nodes_take_the_place_of_the_graph_of_a_vm_that_is_cleared(qtbot, furnished) -> None:
+    user = Newcomer(qtbot, furnished(tight_record()))
+    dialog = _open(user, "vm.live-migrate-ask", *_APPS[:2])
+    job, mode = dialog.job, dialog.several_vms
+    mode.overview.chart_button.click()
+    assert not mode.room.isVisible()
+
+    other_row = 1 - mode.table.view.currentIndex().row()
+    mode.table.view.setCurrentIndex(mode.table.model.index(other_row, 0))
+    qtbot.keyClick(mode.table.view, Qt.Key.Key_Space)
+    _settle(user, dialog, lambda: job.shown_vm in job.draft.unticked)
+    assert mode.room.isVisible()
+
+    job.send()
+    user.until(lambda: job.phase.is_active)
+    dialog.redraw()
+    assert mode.room.isVisible()
 
 
 def test_cure_of_one_disk_is_in_its_row_and_best_for_each_offers_what_it_leaves_out(qtbot, furnished) -> None:
@@ -149,6 +173,8 @@ def test_move_without_room_says_so_in_the_rows_and_moves_what_fits(qtbot, furnis
     assert "left out" in dialog.brief().text
     assert dialog.brief().rating is Rating.WARNING
     assert not dialog.form._chooser.isVisible(), "No volume has room for all, so none is preselected."
+    assert dialog.job.moved.leaving[dialog.job.place]
+    assert "space left" not in dialog.brief().figures_text, "It wouldn't count the rows that leave the volume."
     assert not dialog.picture.isVisible()
     dialog.banner.afterward.items[RowTopic.SPACE].click()
     assert dialog.picture.isVisible()

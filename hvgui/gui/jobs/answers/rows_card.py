@@ -12,7 +12,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.afterward import AFTERWARD_CODES, StandingQuestion
+from hvgui.cluster.results.afterward import AFTERWARD_CODES, AfterwardAnswer, FindingAnswer, StandingQuestion
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import OWN_WORDS, Brief, Remark, as_sentence, sentences_of
 from hvgui.cluster.results.harm import INTERRUPTS, WILL_FAIL
@@ -73,6 +73,16 @@ def rows_card(brief: Brief, words: Brief, summary: RowsSummary, cluster: Cluster
     in_words = _without_sentence((remark for remark in remarks if not _is_in_picture(remark)), second_line)
     card = replace(card, outcome=second_line, remarks=tuple(in_words))
     return with_explanations(card, (remark.text for remark in remarks if _is_in_picture(remark)))
+
+
+def running_rows_card(brief: Brief, answers: Sequence[AfterwardAnswer]) -> Brief:
+    """Return the card of a running job without the findings among its `answers` that the row Afterward warns of."""
+    in_row = {item.sentence for item in brief.afterward if item.warns and item.sentence}
+    repeated = [answer for answer in answers if isinstance(answer, FindingAnswer) and answer.sentence in in_row]
+    for finding in repeated:
+        remarks = tuple(remark for remark in brief.remarks if remark.text != finding.forecast)
+        brief = replace(brief, outcome=brief.outcome.removeprefix(finding.forecast).strip(), remarks=remarks)
+    return brief
 
 
 def _find_lead(reasons: Sequence[Remark], rating: Rating) -> Remark | None:

@@ -114,7 +114,7 @@ class SeveralVmsMode(QObject):
         for part in (self.table, view.switch):
             part.setVisible(not self.is_vm_opened)
         self._graphs.show_one_graph(None if self.is_vm_opened else view.switch.sizeHint())
-        is_empty = job.phase is JobPhase.DRAFTING and job.draft.is_blocked(job.shown_vm) and not self.is_vm_opened
+        is_empty = self._does_shown_vm_stay and not self.is_vm_opened
         if is_graph_wanted and has_graphs and not is_empty:
             view.show_below(self._graphs)
         else:
@@ -123,13 +123,19 @@ class SeveralVmsMode(QObject):
         enable_unless(view.chart_button, tr("This VM doesn't move.") if is_empty else "")
         self._show_vm_row()
 
+    @property
+    def _does_shown_vm_stay(self) -> bool:
+        """Whether the selected VM is refused or cleared, so that its graph would be empty."""
+        job = self._job
+        return job.draft.is_blocked(job.shown_vm) or job.shown_vm in job.draft.unticked
+
     def _propose_view(self) -> None:
         """The nodes come first whenever room is the trouble, or the selected VM has no graph."""
         job = self._job
         view = self.overview
         self.room.follow_draft()
         if not self._is_view_chosen and job.phase is JobPhase.DRAFTING:
-            is_due = self.room.is_due or job.draft.is_blocked(job.shown_vm)
+            is_due = self.room.is_due or self._does_shown_vm_stay
             with QSignalBlocker(view.chart_button):
                 (view.picture_button if is_due else view.chart_button).setChecked(True)
 
