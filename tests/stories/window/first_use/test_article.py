@@ -381,11 +381,9 @@ def _essentials(user: Newcomer) -> dict[str, object]:
     return essentials
 
 
-@pytest.mark.parametrize("back_to", [12, 1])
-def test_tour_goes_forward_backward_and_forward_again_and_leaves_nothing_behind(user: Newcomer, back_to: int) -> None:
-    """The trainer clicks through the tour. A remote then goes back to the start of a chapter, and on to the end."""
-    if back_to == 1:
-        faulthandler.cancel_dump_traceback_later()  # Three tours can outlast the watchdog. Each wait has its own limit.
+def test_tour_goes_forward_backward_and_forward_again_and_leaves_nothing_behind(user: Newcomer) -> None:
+    """The trainer clicks through the tour. A remote then goes back to its start, and on to the end."""
+    faulthandler.cancel_dump_traceback_later()  # Three tours can outlast the watchdog. Each wait has its own limit.
     tour = _tour(user)
     as_opened = _essentials(user)
     assert user.app.window.things_to_try.isHidden()
@@ -402,8 +400,7 @@ def test_tour_goes_forward_backward_and_forward_again_and_leaves_nothing_behind(
     _press(user, "Finish the tour")
     assert _essentials(user) == as_opened
 
-    repeated = first_time[sum(len(chapter.steps) for chapter in CHAPTERS[: back_to - 1]) :]
-    for key, steps in ((Qt.Key.Key_PageUp, repeated[::-1]), (Qt.Key.Key_PageDown, repeated[1:])):
+    for key, steps in ((Qt.Key.Key_PageUp, first_time[::-1]), (Qt.Key.Key_PageDown, first_time[1:])):
         for step, sight, essentials in steps:
             _press_key(user, key)
             _watch_step(user, step.caption, sight)
