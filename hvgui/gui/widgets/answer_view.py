@@ -232,6 +232,13 @@ class AnswerView(QWidget):
         column.addWidget(self._remarks_area)
         column.addWidget(self.details)
 
+    @property
+    def links_width(self) -> int:
+        """The width of the row of links, without the one to more remarks, which depends on where they stand."""
+        width = self.details.row.sizeHint().width()
+        more = self.remarks.more
+        return width if more.isHidden() else width - more.sizeHint().width() - _LINK_GAP
+
     def lend_remarks_to(self, column: QBoxLayout | None, room: QSize) -> None:
         """Put the remarks and the links into another column, which has so much room. With None, take them back."""
         if (column is None) != (self._lent_room is None):

@@ -21,6 +21,7 @@ class SideRemarks(QObject):
         self._answer = answer
         self._form_area = form_area
         self._is_wanted = False
+        self._links_width = 0
         self.panel: QWidget | None = None
         """Built when it's first needed."""
         self._column: QBoxLayout | None = None
@@ -28,9 +29,11 @@ class SideRemarks(QObject):
 
     def follow(self, *, is_wanted: bool) -> None:
         """Say whether the remarks should be at the side."""
-        if is_wanted == self._is_wanted:
+        links_width = self._answer.links_width if is_wanted else 0
+        if (is_wanted, links_width) == (self._is_wanted, self._links_width):
             return
         self._is_wanted = is_wanted
+        self._links_width = links_width
         if self.panel is None and (page := self._form_area.widget()) is not None:
             self._build(page)
         self._place()
@@ -58,7 +61,7 @@ class SideRemarks(QObject):
         top = _end_of(page) + _GAP
         room = QRect(_MARGIN, top, viewport.width() - 2 * _MARGIN, viewport.height() - top - _GAP)
         has_room = page.isVisible() and room.height() >= _MIN_LINES * page.fontMetrics().lineSpacing()
-        is_shown = self._is_wanted and has_room
+        is_shown = self._is_wanted and has_room and self._answer.links_width <= room.width()
         self._answer.lend_remarks_to(self._column if is_shown else None, room.size())
         self.panel.setGeometry(room)
         self.panel.setVisible(is_shown)
