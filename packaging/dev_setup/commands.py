@@ -86,19 +86,20 @@ def test(arguments: list[str]) -> int:
         compile_sources = [python, "-m", "tests.harness.compile_sources"]
         # pytest would take most of a minute to rewrite all assertions, so a failure shows its variables instead.
         options = ["--assert=plain", "--showlocals"]
-    with_mypy = (is_ci or "--all" in arguments) and _is_first_part(arguments)
+    with_mypy = (is_ci or "--all" in arguments) and _is_last_part(arguments)
     failed = failed_checks(virtual_env, max(1, _processes()), compile_sources, with_mypy=with_mypy)
     if failed:
         print_status(f"\nFAILED: {', '.join(failed)} (see above). The tests are still run, but the run has failed.")
     return 0 if _pytest(python, options) and not failed else 1
 
 
-def _is_first_part(arguments: list[str]) -> bool:
-    """Return whether mypy belongs to this run. It can't be split, so only the first part of the suite has it."""
+def _is_last_part(arguments: list[str]) -> bool:
+    """Return whether mypy belongs to this run. It can't be split, so only the last part of the suite has it."""
     parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
     parser.add_argument("--part", default="1/1")
     options, _for_pytest = parser.parse_known_args(arguments)
-    return options.part.startswith("1/")
+    number, _, count = options.part.partition("/")
+    return number == count
 
 
 def coverage(arguments: list[str]) -> int:

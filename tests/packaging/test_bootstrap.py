@@ -327,9 +327,9 @@ def test_every_check_runs_even_if_one_fails_and_pytest_comes_last(
 
 @pytest.mark.parametrize(
     ("part", "has_mypy"),
-    [("--part 1/8", True), ("--part=1/2", True), ("--part 2/8", False), ("--part=11/12", False)],
+    [("--part 8/8", True), ("--part=2/2", True), ("--part 1/8", False), ("--part=1/11", False)],
 )
-def test_only_the_first_part_runs_mypy(
+def test_only_the_last_part_runs_mypy(
     monkeypatch: pytest.MonkeyPatch, started: list[list[str]], part: str, has_mypy: bool
 ) -> None:
     asked: list[list[str]] = []
