@@ -177,9 +177,6 @@ HOST_TEXTS = {
     "'{dialog}' was closed because {vm} is no longer in the cluster.": (
         "'{dialog}' was closed because {vm} is no longer on the host."
     ),
-    "Can't open the dialog because a VM is no longer in the cluster.": (
-        "Can't open the dialog because a VM is no longer on the host."
-    ),
     "This corrects the lab, and isn't a step for the real cluster.": (
         "This corrects the lab, and isn't a step for the real host."
     ),

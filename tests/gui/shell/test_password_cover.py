@@ -11,7 +11,9 @@ from hvgui.gui.shell.following.password_cover import PasswordCover
     ("address", "covered"),
     [
         ("mailtos://hv%40a.com:a%23b@mail:465?from=hv@a.com", ["a%23b"]),
-        ("mailtos://hv@a.com:a@b@mail/ann@a.com", ["a@b"]),
+        ("mailtos://hv@a.com:a@b@mail", ["a@b"]),
+        # The slash may be a part of the password.
+        ("mailtos://hv@a.com:a@b@mail/ann@a.com", ["a@b@mail/ann"]),
         ("mailto://relay:25?from=hv@a.com", []),
     ],
 )

@@ -75,7 +75,8 @@ def test_table_and_page_show_the_same(office_facts: ClusterView, name: str, expe
 
 
 def test_last_backup_is_shown_in_the_clusters_time(office_facts: ClusterView) -> None:
-    assert table_of(office_facts, "name:ERP").index(0, COLUMNS.index("backup")).data().endswith("2020 22:30")
+    table = table_of(office_facts, "name:ERP")  # An index doesn't keep its table alive.
+    assert table.index(0, COLUMNS.index("backup")).data().endswith("2020 22:30")
 
 
 @pytest.mark.slow(but=["10.7.0.1-ERP WEB"])
